@@ -222,7 +222,7 @@ fn cluster(length: Duration) -> Simulation {
         }
         sim.at_end(move || run.finish());
     });
-    simulation.deviations(0).kills(3).power_cuts(3).partitions(3).max_delay(4 * SECOND)
+    simulation.fixed_task_order().deviations(0).kills(3).power_cuts(3).partitions(3).max_delay(4 * SECOND)
 }
 
 #[test]

@@ -1,6 +1,6 @@
-//! Makes a verdict and a trace of a search.
+//! Turns a search into evidence for the harness's rule, and writes the trace of a failure.
 
-use super::features::{Features, beside_foreign_threads, has_fresh_statics};
+use super::features::beside_foreign_threads;
 use super::model::{Action, PROPERTY, PROPERTY_TEXT, Runs, actions_in};
 use super::platform::{execute, foreign_threads};
 use super::replay::follow;
@@ -9,9 +9,13 @@ use super::search::{Counts, Search, Stop};
 use super::setup::Subject;
 use quorate::check::{Check, Context, Live, Property};
 use quorate::escape::visible;
-use quorate::judge::{Bound, Conclusion, Expect, Identity, Judgement, Outcome, PropertyResult};
+use quorate::judge::{
+    Bound, ClaimKind, Conclusion, Effort, Evidence, Expect, Extent, Identity, Method, Outcome, Terms, Tested,
+    decide,
+};
+use quorate::spec::Remarks;
 use quorate::trace::{CheckInfo, Form, Trace};
-use quorate::verdict::Limit;
+use quorate::verdict::{self, Limit};
 use std::collections::BTreeSet;
 use std::io::Write;
 use std::ops::Range;
@@ -20,7 +24,6 @@ use std::sync::Arc;
 use std::time::Instant;
 
 const GOAL_TEXT: &str = "some run reaches this goal";
-const REACHABLE: Expect = Expect::Reachable { steps: None };
 
 /// A trace repeats the run for each of its deviations. Beyond this many steps in all, no trace is written, and the
 /// message lists the last steps instead.
@@ -32,6 +35,8 @@ pub(super) struct Expectations {
     /// A part of the message of the expected violation.
     pub(super) failure: Option<String>,
     pub(super) goals: Vec<String>,
+    /// The name of each waived gap, with the reason.
+    pub(super) waivers: Vec<(String, String)>,
     /// Whether the check looks again for the failure of a trace.
     pub(super) is_replay: bool,
 }
@@ -39,7 +44,7 @@ pub(super) struct Expectations {
 struct Checker {
     subject: Subject,
     expectations: Expectations,
-    expect: Expect,
+    terms: Terms,
     live: Live<Runs>,
 }
 
@@ -52,13 +57,22 @@ pub(super) fn build(subject: Subject, identity: Identity, expectations: Expectat
 
     let mut properties = vec![Property { id: PROPERTY.to_owned(), text: PROPERTY_TEXT.to_owned(), expect }];
     for goal in &expectations.goals {
-        properties.push(Property { id: goal.clone(), text: GOAL_TEXT.to_owned(), expect: REACHABLE });
+        let expect = Expect::Reachable { steps: None };
+        properties.push(Property { id: goal.clone(), text: GOAL_TEXT.to_owned(), expect });
     }
 
     let is_sampled = !subject.settings.random_runs.is_empty();
     let live = Live::new(Arc::new(Runs::new(subject.clone())), Form::serde(), identity.clone());
     let replays = live.replays();
-    let checker = Checker { subject, expectations, expect, live };
+    let mut terms = Terms::new(identity.clone());
+    if let Some(cause) = &expectations.failure {
+        terms.expect_violation(PROPERTY, cause);
+    }
+    for (name, reason) in &expectations.waivers {
+        terms.waive(name, reason);
+    }
+
+    let checker = Checker { subject, expectations, terms, live };
     let check = Check::custom(identity, properties, move |context, stem| checker.run(context, stem));
     if is_sampled { check.sampled() } else { check }.replays_in(replays)
 }
@@ -69,91 +83,95 @@ impl Checker {
         let mut search = Search::new(&self.subject, context);
         let seeds = self.seeds(context);
         let mut foreign = foreign_threads();
-        let ending = search.run(seeds.clone()).and_then(|()| self.require_effects(&search.counts, context));
+        let ending = search.run(seeds.clone());
         foreign.extend(foreign_threads());
+
         let counts = search.counts;
-
-        let settings = &self.subject.settings;
-        let bound = plural(settings.deviations.into(), "deviation");
-        let mut lines = vec![plural(counts.runs as usize, "run")];
-        if counts.random_runs > 0 {
-            lines.push(plural(counts.random_runs as usize, "random run"));
-        }
-        if counts.reseeded_runs > 0 {
-            lines.push(format!("{} more with other seeds of the program", counts.reseeded_runs));
-        }
-        if counts.aimed_runs > 0 {
-            lines.push(format!("{} more for faults that those have missed", counts.aimed_runs));
-        }
-        let mut outcome = Outcome { statistics: lines, ..Outcome::default() };
-
-        let result = PropertyResult {
-            triggers: counts.all_runs(),
+        let mut evidence = self.evidence(&ending, &counts, context);
+        evidence.effort = Effort {
             transitions: counts.steps,
             cpu_seconds: counts.cpu_seconds,
             wall_seconds: started.elapsed().as_secs_f64(),
-            ..PropertyResult::new(self.live.identity(), PROPERTY, PROPERTY_TEXT, self.expect)
+            ..Effort::default()
         };
-        let is_finished = ending.is_ok();
-        let is_stuck = counts.has_unfinished_run;
-        let mut results = vec![match ending {
-            Ok(()) => {
-                let most = if counts.random_runs > 0 { "most " } else { "" };
-                outcome.bounds.push(Bound::Untried(format!("{most}runs with more than {bound}")));
-                let mut untried = settings.untried(has_fresh_statics());
-                untried.extend(counts.effects.untried(settings));
-                untried.extend(counts.features.untried());
-                outcome.bounds.extend(untried.iter().map(|untried| Bound::Untried(untried.to_string())));
-                let sentence =
-                    self.expectations.failure.as_ref().map(|_| format!("no run fails within {bound}"));
-                conclude(
-                    PropertyResult { sentence, ..result },
-                    Conclusion::Bounded { limit: Limit::Deviations(settings.deviations), frontier: 0 },
-                )
-            }
-            Err(Stop::Cut(limit)) => {
-                conclude(result, Conclusion::Bounded { limit: Limit::Other(limit), frontier: 0 })
-            }
-            Err(Stop::Unsupported(why)) => conclude(result, Conclusion::Unsound { why }),
-            Err(Stop::Nondeterministic(symptom)) => conclude(
-                result,
-                Conclusion::Unsound { why: counts.features.explain_nondeterminism(&symptom) },
-            ),
-            Err(Stop::Violated { plan, seed }) => {
-                let origin = seed.map_or_else(String::new, |seed| format!(", from the random run {seed}"));
-                outcome
-                    .case
-                    .push(format!("the counterexample has {}{origin}", plural(plan.len(), "deviation")));
-                outcome.advice.extend(counts.features.doubts().iter().map(ToString::to_string));
-                let violation = self.violation(result.clone(), &plan, seed, context, stem);
-                violation.unwrap_or_else(|| unrepeatable(result, &counts.features))
-            }
-        }];
-        name_foreign_threads(&mut results[0], is_stuck, &foreign);
 
-        for goal in self.expectations.goals.iter().filter(|goal| context.wants(goal)) {
-            if is_finished || counts.reached.contains_key(goal) {
-                results.push(self.goal(goal, &counts));
-            } else {
-                outcome.bounds.extend(Bound::unevaluated([goal], "the search stopped early"));
+        let mut path = None;
+        if let Err(Stop::Violated { plan, seed }) = &ending {
+            path = self.repeat(plan, seed.is_some(), &counts, &mut evidence.claims[0]);
+        }
+        blame_foreign_threads(&foreign, &counts, &mut evidence);
+
+        let mut outcome = decide(&context.apply_to(&self.terms), evidence);
+        if let Err(Stop::Violated { plan, seed }) = &ending {
+            let origin = seed.map_or_default(|seed| format!(", from the random run {seed}"));
+            outcome.case.push(format!("the counterexample has {}{origin}", plural(plan.len(), "deviation")));
+            if let Some(path) = path {
+                let seed = seed.map(|seed| seed.to_string());
+                let about = CheckInfo { property: PROPERTY.to_owned(), seed, ..self.live.about() };
+                self.live.attach(&mut outcome, PROPERTY, &path, about, context, stem);
             }
         }
 
-        let has_failed = results.iter().any(|result| result.judgement != Judgement::Met);
         let follows_variable = !self.looks_for_known_failure() && context.seeds.is_none();
-        if has_failed && counts.random_runs > 0 && follows_variable {
+        if !outcome.is_pass() && counts.random_runs > 0 && follows_variable {
             outcome.reproduce = Some(format!("QUORATE_SEED={}", seeds.start));
         }
-        Outcome { results, ..outcome }
+        outcome
     }
 
-    /// This follows the search, so that it hides no counterexample. A replay asks only whether one defect remains.
-    fn require_effects(&self, counts: &Counts, context: &Context) -> Result<(), Stop> {
-        let objections = counts.effects.objections(&self.subject.settings);
-        if objections.is_empty() || self.expectations.is_replay || context.is_replay {
-            return Ok(());
+    /// The first claim is that of the assertions.
+    fn evidence(&self, ending: &Result<(), Stop>, counts: &Counts, context: &Context) -> Evidence {
+        let (limit, why_unsound) = match ending {
+            Ok(()) => (Limit::Deviations(self.subject.settings.deviations), None),
+            Err(Stop::Cut(limit)) => (Limit::Other(limit.clone()), None),
+            Err(Stop::Violated { .. }) => (Limit::Stopped, None),
+            Err(Stop::Unsupported(why)) => (Limit::Stopped, Some(why.clone())),
+            Err(Stop::Nondeterministic(symptom)) => {
+                (Limit::Stopped, Some(counts.features.explain_nondeterminism(symptom)))
+            }
+        };
+        let assertions = Tested {
+            triggers: counts.all_runs(),
+            finding: why_unsound.map(|why| Conclusion::Unsound { why }),
+            is_builtin: true,
+            ..Tested::new(PROPERTY, PROPERTY_TEXT, ClaimKind::Invariant)
+        };
+
+        let mut evidence = Evidence::new(Method::Simulation, Extent::cut(limit), vec![assertions]);
+        for goal in &self.expectations.goals {
+            let triggers = counts.reached.get(goal).copied().unwrap_or(0);
+            if ending.is_ok() || triggers > 0 {
+                let finding = (triggers > 0).then_some(Conclusion::Reached);
+                let goal = Tested::new(goal, GOAL_TEXT, ClaimKind::Sometimes);
+                evidence.claims.push(Tested { triggers, finding, ..goal });
+            } else {
+                evidence.remarks.bounds.extend(Bound::unevaluated([goal], "the search stopped early"));
+            }
         }
-        Err(Stop::Unsupported(objections.join(". Also, ")))
+
+        evidence.remarks.statistics = counts.lines();
+        match ending {
+            Ok(()) => self.add_bounds_and_gaps(counts, context, &mut evidence.remarks),
+            Err(Stop::Violated { .. }) => evidence.remarks.advice = counts.features.doubts(),
+            Err(_) => {}
+        }
+        evidence
+    }
+
+    fn add_bounds_and_gaps(&self, counts: &Counts, context: &Context, remarks: &mut Remarks) {
+        let settings = &self.subject.settings;
+        remarks.bounds.push(Bound::Untried(settings.untried()));
+        remarks.bounds.extend(counts.effects.untried(settings).into_iter().map(Bound::Untried));
+        remarks.bounds.extend(counts.features.untried().into_iter().map(Bound::Untried));
+
+        let mut gaps = Vec::from_iter(counts.effects.unreached_servers());
+        // A replay asks only whether one defect remains.
+        if !self.expectations.is_replay && !context.is_replay {
+            gaps.extend(counts.effects.gaps(settings));
+        }
+        for gap in gaps {
+            remarks.gap(gap);
+        }
     }
 
     fn looks_for_known_failure(&self) -> bool {
@@ -166,101 +184,59 @@ impl Checker {
         if own.is_empty() { own.clone() } else { context.seeds_for(own, self.looks_for_known_failure()) }
     }
 
-    fn goal(&self, goal: &str, counts: &Counts) -> PropertyResult {
-        let mut result = PropertyResult::new(self.live.identity(), goal, GOAL_TEXT, REACHABLE);
-        result.triggers = counts.reached.get(goal).copied().unwrap_or(0);
-        if result.triggers > 0 {
-            return conclude(result, Conclusion::Reached);
-        }
-        let limit = Limit::Deviations(self.subject.settings.deviations);
-        result.sentence = Some(format!("not reached within {limit}"));
-        conclude(result, Conclusion::Bounded { limit, frontier: 0 })
-    }
-
-    /// Returns `None` if the run does not fail again.
-    fn violation(
+    /// Repeats a run that has failed, and enters its failure in `claim`. Returns its path, if it gets a trace.
+    fn repeat(
         &self,
-        result: PropertyResult,
         plan: &[Choice],
-        seed: Option<u64>,
-        context: &Context,
-        stem: &str,
-    ) -> Option<PropertyResult> {
-        if seed.is_some() {
+        is_random: bool,
+        counts: &Counts,
+        claim: &mut Tested,
+    ) -> Option<verdict::Run<Runs>> {
+        let length = is_random.then(|| {
             let _silence = quorate::logs::silence();
-            let run = execute(&self.subject, plan, Detail::Verdict);
-            if plan.len() as u64 * run.length > MAX_TRACE_COST {
-                return self.untraced_violation(result, plan, run.length);
-            }
+            execute(&self.subject, plan, Detail::Verdict).length
+        });
+
+        let mut path = None;
+        if length.is_some_and(|length| plan.len() as u64 * length > MAX_TRACE_COST) {
+            claim.sentence = self.last_steps(plan);
+        } else {
+            let traced = self.live.model().path(plan);
+            claim.sentence = traced.last().failure().and_then(Failure::of_program).map(str::to_owned);
+            path = claim.sentence.is_some().then_some(traced);
+            claim.steps = path.as_ref().map(verdict::Run::len);
         }
 
-        let path = self.live.model().path(plan);
-        let Some(Failure::Panic(message) | Failure::Unfinished(message)) = path.last().failure() else {
-            return None;
-        };
-
-        let result = self.judge_violation(result, message);
-        let about = CheckInfo {
-            property: PROPERTY.to_owned(),
-            expect: self.expect.word().to_owned(),
-            unmet: if let Judgement::Unmet(why) = &result.judgement { Some(why.clone()) } else { None },
-            seed: seed.map(|seed| seed.to_string()),
-            ..self.live.about()
-        };
-        let (trace, sentence) = self.live.save(&path, about, context, stem, PROPERTY);
-        Some(PropertyResult { trace, trace_steps: Some(path.len()), sentence: Some(sentence), ..result })
+        claim.finding = Some(if claim.sentence.is_some() {
+            Conclusion::Violated
+        } else {
+            let why = format!("a run failed, but {}", counts.features.explain_nondeterminism(REPLAY_DIFFERS));
+            Conclusion::Unsound { why }
+        });
+        path
     }
 
-    /// Lists the last steps of a run of this `length`.
-    fn untraced_violation(
-        &self,
-        result: PropertyResult,
-        plan: &[Choice],
-        length: u64,
-    ) -> Option<PropertyResult> {
+    /// The failure of a long run, with its last steps; `None` if it does not fail again.
+    fn last_steps(&self, plan: &[Choice]) -> Option<String> {
         let run = execute(&self.subject, plan, Detail::Labels { last_step: u64::MAX });
-        let Some(Failure::Panic(message) | Failure::Unfinished(message)) = &run.failure else {
-            return None;
-        };
+        let message = run.failure.as_ref()?.of_program()?;
 
         let last = &run.steps[run.steps.len().saturating_sub(LISTED_STEPS)..];
         let labels = Vec::from_iter(last.iter().map(Step::text));
-        let sentence = format!(
-            "{message}\nthe run has {length} steps, and too many deviations for a trace. It ends:\n  {}",
+        Some(format!(
+            "{message}\nthe run has {} steps, and too many deviations for a trace. It ends:\n  {}",
+            run.length,
             labels.join("\n  ")
-        );
-        Some(PropertyResult { sentence: Some(sentence), ..self.judge_violation(result, message) })
-    }
-
-    fn judge_violation(&self, result: PropertyResult, message: &str) -> PropertyResult {
-        let mut result = conclude(result, Conclusion::Violated);
-        if let Some(wanted) = self.expectations.failure.as_ref().filter(|wanted| !message.contains(*wanted)) {
-            result.judgement = Judgement::Unmet(format!("expected a failure with {wanted:?}, found another"));
-        }
-        result
+        ))
     }
 }
 
 /// A thread outside the simulation can make a check stop, or a host wait for ever, although the program is correct.
-fn name_foreign_threads(result: &mut PropertyResult, is_stuck: bool, foreign: &BTreeSet<String>) {
-    if foreign.is_empty() {
-        return;
+fn blame_foreign_threads(foreign: &BTreeSet<String>, counts: &Counts, evidence: &mut Evidence) {
+    let is_unsound = matches!(evidence.claims[0].finding, Some(Conclusion::Unsound { .. }));
+    if !foreign.is_empty() && (is_unsound || counts.has_unfinished_run) {
+        evidence.remarks.advice.insert(0, beside_foreign_threads(foreign));
     }
-    if let Conclusion::Unsound { why } = &result.conclusion {
-        let why = beside_foreign_threads(why, foreign);
-        *result = conclude(result.clone(), Conclusion::Unsound { why });
-    } else if is_stuck && let Some(sentence) = &mut result.sentence {
-        *sentence = beside_foreign_threads(sentence, foreign);
-    }
-}
-
-fn unrepeatable(result: PropertyResult, features: &Features) -> PropertyResult {
-    let why = format!("a run failed, but {}", features.explain_nondeterminism(REPLAY_DIFFERS));
-    conclude(result, Conclusion::Unsound { why })
-}
-
-fn conclude(result: PropertyResult, conclusion: Conclusion) -> PropertyResult {
-    PropertyResult { conclusion, ..result }.judge()
 }
 
 /// Returns whether the run of the trace still happens, and passes.

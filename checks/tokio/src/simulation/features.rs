@@ -15,12 +15,8 @@ const MAX_WORKERS: usize = 2;
 pub(super) const OWN_POOL: &str = "Give a library a thread pool or a runtime of the host's own (for rayon, call it \
                                    inside `ThreadPool::install`)";
 
-const DELIBERATE_STOP: &str = "a server's assertions after a disk error (`fail_stop` excuses them), and a server that \
-                               outlives the panic of one of its threads or tasks";
-
-const OWN_PANIC_HOOK: &str = "a panic just after a host has set its own panic hook, before its next poll or system call \
-                              (it is seen only if that hook calls the earlier one)";
-
+const DELIBERATE_STOP: &str = "a server's assertions after a disk error (`fail_stop` excuses them)";
+const OWN_PANIC_HOOK: &str = "a panic just after a host has set its own panic hook";
 const HURRIED_CLOCK: &str = "the hosts were busy for so long that they were taken for a loop that polls, and each further \
                              step took a millisecond. If that has caused a timeout, let them sleep now and then";
 
@@ -44,11 +40,11 @@ pub(super) fn or_fresh_statics(remedy: &str) -> String {
     }
 }
 
-/// Begins a `message` with the `names` of the threads that ran beside a check.
-pub(super) fn beside_foreign_threads(message: &str, names: &BTreeSet<String>) -> String {
+/// The hint for a check beside which threads with these `names` ran.
+pub(super) fn beside_foreign_threads(names: &BTreeSet<String>) -> String {
     format!(
         "other threads of the test program were running ({}), and share its statics. If they are the cause, run one \
-         test at a time, with `--test-threads 1`. Beside them, {message}",
+         test at a time, with `--test-threads 1`",
         list(names.iter().map(|name| format!("{name:?}")))
     )
 }
@@ -123,18 +119,15 @@ impl Features {
         }
     }
 
-    /// What a check that passes has not tried, because of these features.
+    /// What a check that passes has not tried, because of these features. The manual has each among its limits.
     pub(super) fn untried(&self) -> Vec<String> {
         let mut untried = Vec::new();
         if !self.own_runtimes.is_empty() {
-            untried.push(format!(
-                "other orders of tasks in the own runtime of {}, where the search has varied no `select!`",
-                list(&self.own_runtimes)
-            ));
+            untried.push(format!("other orders of tasks in the own runtime of {}", list(&self.own_runtimes)));
         }
         if !self.mapped_files.is_empty() {
             untried.push(format!(
-                "a crash between two writes through the memory map of {} (only a call can be interrupted)",
+                "a crash between two writes through the memory map of {}",
                 list(&self.mapped_files)
             ));
         }
@@ -150,10 +143,7 @@ impl Features {
             (self.has_guarded_change, "crashes and switches of threads while C code holds a static lock"),
             (self.has_deliberate_stop, DELIBERATE_STOP),
             (self.has_own_panic_hook, OWN_PANIC_HOOK),
-            (
-                self.has_woken_outsider,
-                "the work of a thread outside the simulation, such as a pool that ran before it",
-            ),
+            (self.has_woken_outsider, "the work of a thread outside the simulation"),
         ];
         untried.extend(others.into_iter().filter(|(is_used, _)| *is_used).map(|(_, text)| text.to_owned()));
         untried

@@ -2,8 +2,8 @@
 //!
 //! A run is a function of its plan, which is a list of deviations (`run`). `linux` executes one plan, and reports
 //! the choices that could extend it. `search` enumerates plans, a `guide` draws one while it is executed, and
-//! `shrink` shortens that. `check` makes a verdict, to which `features` and `pools` add what the program has kept from
-//! it, and `requests` the faults that have not taken effect. `model` presents runs to traces and the explorer.
+//! `shrink` shortens that. `check` hands the evidence to the harness's rule. `features` and `pools` add the bounds that
+//! the program has met, and `gaps` what has had no effect. `model` presents runs to traces and the explorer.
 
 #![cfg_attr(
     not(all(target_os = "linux", target_env = "gnu", any(target_arch = "x86_64", target_arch = "aarch64"))),
@@ -13,11 +13,12 @@
 mod check;
 pub(crate) mod control;
 mod features;
+mod gaps;
 mod guide;
 mod model;
 mod pools;
 mod replay;
-mod requests;
+
 mod run;
 mod search;
 mod settings;
@@ -75,8 +76,8 @@ use std::time::{Duration, SystemTime};
 ///
 /// # Fresh statics
 ///
-/// In that form, all hosts share the program's statics, which also survive a crash. So a check with a crash stops,
-/// unless it has [`Simulation::allow_shared_statics`]. This form gives each start of each host the Rust statics as
+/// In that form, all hosts share the program's statics, which also survive a crash. So a check with a crash has
+/// the gap `statics`. This form gives each start of each host the Rust statics as
 /// they were before `main`:
 ///
 /// ```standalone_crate
@@ -177,11 +178,12 @@ macro_rules! intercept_io {
 /// ```
 ///
 /// In the default run, every packet arrives at once and nothing fails. A *deviation* reorders, delays or splits
-/// something, or is a fault. A run fails if a task or thread panics, or a client never finishes.
+/// something, or is a fault. A run fails if a task or thread panics, a client never finishes, or a server keeps
+/// exiting.
 ///
-/// A fault that is allowed must strike in some run. Otherwise the check stops, and says why.
+/// A fault that is allowed must strike in some run. Otherwise the check has a gap, which it must [waive](Self::waive).
 ///
-/// It needs Linux with glibc, on x86-64 or AArch64, and fails elsewhere. Raw system calls escape, so it is no
+/// It needs Linux with glibc, on x86-64 or AArch64, and fails elsewhere. System calls in assembly escape, so it is no
 /// sandbox.
 #[derive(Clone)]
 #[must_use = "a simulation runs only in `check`, or in a registry"]
@@ -227,9 +229,11 @@ impl Simulation {
 
     /// Allows this many resets, losses, duplicates, partitions, kills and power cuts in a run, of each kind.
     /// The default is 0. Every fault also counts as a deviation. It is enough that one of these kinds strikes.
+    /// The method of a single kind overrides this one, in either order.
     pub fn faults(mut self, max: u8) -> Self {
-        for fault in Fault::COMMON {
-            self.subject.settings.budgets[fault as usize] = max;
+        let settings = &mut self.subject.settings;
+        for fault in Fault::COMMON.into_iter().filter(|fault| !settings.named_faults.contains(fault)) {
+            settings.budgets[fault as usize] = max;
         }
         self
     }
@@ -260,8 +264,8 @@ impl Simulation {
         self.budget(Fault::Kill, max)
     }
 
-    /// Allows this many power cuts of a server. Its peers are not told, and it may lose what it has not synced.
-    /// Other servers that have written to its [`folder`] stop with it.
+    /// Allows this many power cuts of a server. Its peers are not told, and it may lose what it has not synced, also in a
+    /// temporary folder. Other servers that have written to its [`folder`] stop with it.
     pub fn power_cuts(self, max: u8) -> Self {
         self.budget(Fault::PowerCut, max)
     }
@@ -367,10 +371,11 @@ impl Simulation {
         self
     }
 
-    /// Keeps tokio's order of tasks and its choices in `select!`, even with `--cfg tokio_unstable`.
+    /// Keeps tokio's order of tasks and its choices in `select!`, even with `--cfg tokio_unstable`. It waives the gap
+    /// `tasks`, which a check without that flag has if several tasks are ready at once.
     pub fn fixed_task_order(mut self) -> Self {
         self.subject.settings.steers_tasks = false;
-        self
+        self.waive(gaps::TASKS, "their order is fixed")
     }
 
     /// Tries every first branch of a `select!` with up to this many branches. The default is 4.
@@ -397,26 +402,29 @@ impl Simulation {
         self
     }
 
-    /// Lets the check pass although `server` refuses every client. By default, a check stops if a server
-    /// refuses the default run at a port on which it listens, and no run connects to it. That is usually a
-    /// mistake, such as a server that binds `127.0.0.1`.
-    pub fn allow_unreached(mut self, server: &str) -> Self {
-        self.subject.settings.unreached_servers.push(server.to_owned());
+    /// Lets the check pass although it has the gap of this name, such as a fault that never strikes. The result prints
+    /// `reason`. `docs/reference/simulation.md` lists the gaps.
+    pub fn waive(mut self, name: &str, reason: &str) -> Self {
+        self.expectations.waivers.push((name.to_owned(), reason.to_owned()));
         self
     }
 
-    /// Lets the check pass although servers crash under the plain `intercept_io!()`, where their statics survive.
-    /// The check then cannot notice data that is kept only in a static, so prefer fresh statics.
-    pub fn allow_shared_statics(mut self) -> Self {
-        self.subject.settings.allows_shared_statics = true;
-        self
+    /// Waives the gap `calls to SERVER`: the server refuses the default run at a port on which it listens, and no run
+    /// connects to it. That is usually a mistake, such as a server that binds `127.0.0.1`.
+    pub fn allow_unreached(self, server: &str) -> Self {
+        self.waive(&gaps::name_with_host("calls to", server), "it may refuse every client")
     }
 
-    /// Declares that the files of `host` need not survive a power cut. By default, a check with power cuts stops
-    /// if the program writes files and no cut can reach any: those of a client, say, or in a temporary folder.
-    pub fn scratch_files(mut self, host: &str) -> Self {
-        self.subject.settings.scratch_writers.push(host.to_owned());
-        self
+    /// Waives the gap `statics`: servers crash under the plain `intercept_io!()`, where their statics survive. The
+    /// check then cannot notice data that is kept only in a static, so prefer fresh statics.
+    pub fn allow_shared_statics(self) -> Self {
+        self.waive(gaps::STATICS, "they survive a simulated crash")
+    }
+
+    /// Waives the gap `files of HOST`: the check has power cuts, and none can reach a file that the program writes, as
+    /// when only a client writes any.
+    pub fn scratch_files(self, host: &str) -> Self {
+        self.waive(&gaps::name_with_host("files of", host), "they need not survive")
     }
 
     /// Expects a violation whose message contains `text`, as for a planted defect.
@@ -434,7 +442,7 @@ impl Simulation {
     /// Runs the check, as [`quorate::test::check`] does.
     ///
     /// # Panics
-    /// If a run fails, a goal is not reached, a fault never strikes, the search is cut, or the program or the
+    /// If a run fails, a goal is not reached, the check has a gap, the search is cut, or the program or the
     /// platform cannot be simulated.
     #[track_caller]
     pub fn check(self) -> Outcome {
@@ -455,7 +463,8 @@ impl Simulation {
 
         // A check removes the traces that its test has written earlier, and this may be one of them.
         let stored = std::fs::read(file);
-        let expectations = Expectations { is_replay: true, ..Expectations::default() };
+        let expectations =
+            Expectations { failure: None, goals: Vec::new(), is_replay: true, ..self.expectations };
         Simulation { expectations, ..self }.check();
         if let Ok(stored) = stored
             && !file.exists()

@@ -395,7 +395,7 @@ pub(super) const REPLAY_DIFFERS: &str = "a replay differs from the first run";
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) enum Failure {
     Panic(String),
-    /// A client never finishes.
+    /// A client never finishes, or a server never stays up.
     Unfinished(String),
     /// The program cannot be simulated, so the run says nothing about it.
     Unsupported(String),
@@ -404,6 +404,11 @@ pub(super) enum Failure {
 impl Failure {
     pub(super) fn nondeterminism() -> Failure {
         Failure::Unsupported(Features::default().explain_nondeterminism(REPLAY_DIFFERS))
+    }
+
+    /// Its text, if the program is to blame.
+    pub(super) fn of_program(&self) -> Option<&str> {
+        (!matches!(self, Failure::Unsupported(_))).then(|| self.text())
     }
 
     pub(super) fn text(&self) -> &str {
@@ -441,6 +446,12 @@ pub(super) struct Run {
     /// The servers that have refused one at a port of theirs, each with the reason. Only a default run has
     /// them.
     pub(super) refusals: BTreeMap<String, String>,
+    /// The servers that still run at the end. Only a default run has them.
+    pub(super) running_servers: BTreeSet<String>,
+    /// The servers that have ended for good after a kill or a power cut of the search.
+    pub(super) lapsed_servers: BTreeSet<String>,
+    /// Whether a task was ready while another of its host ran.
+    pub(super) has_rival_tasks: bool,
     /// How often each [`Fault`] has struck.
     pub(super) strikes: [u8; Fault::ALL.len()],
     /// Whether a server has lost its memory by a kill, a power cut or a disk error.

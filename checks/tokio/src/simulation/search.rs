@@ -4,18 +4,18 @@
 //! memory does not grow with the number of runs.
 
 use super::features::{Features, or_fresh_statics};
+use super::gaps::Effects;
 use super::guide::Guide;
 use super::platform::{execute, execute_guided, has_leaked_too_much};
 use super::pools;
 use super::replay::describe;
-use super::requests::Effects;
 use super::run::{Choice, Detail, Failure, Fault, REPLAY_DIFFERS, Run, Sites, plural};
 use super::settings::OTHER_SEEDS;
 use super::setup::Subject;
 use super::shrink::shrink;
 use quorate::check::Context;
 use quorate::simulate::Random;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::io::Write;
 use std::ops::Range;
 use std::time::{Duration, Instant};
@@ -66,6 +66,21 @@ impl Counts {
     pub(super) fn all_runs(&self) -> u64 {
         self.runs + self.random_runs + self.reseeded_runs + self.aimed_runs
     }
+
+    /// The numbers of runs, one line for each sort.
+    pub(super) fn lines(&self) -> Vec<String> {
+        let mut lines = vec![plural(self.runs as usize, "run")];
+        if self.random_runs > 0 {
+            lines.push(plural(self.random_runs as usize, "random run"));
+        }
+        if self.reseeded_runs > 0 {
+            lines.push(format!("{} more with other seeds of the program", self.reseeded_runs));
+        }
+        if self.aimed_runs > 0 {
+            lines.push(format!("{} more for faults that those have missed", self.aimed_runs));
+        }
+        lines
+    }
 }
 
 pub(super) struct Search<'a> {
@@ -75,7 +90,7 @@ pub(super) struct Search<'a> {
     last_progress: Instant,
     /// Whether the default run loses threads without harm, so that they explain no failure.
     spares_threads: bool,
-    reached_servers: BTreeSet<String>,
+
     pub(super) counts: Counts,
 }
 
@@ -88,7 +103,7 @@ impl<'a> Search<'a> {
             started,
             last_progress: started,
             spares_threads: false,
-            reached_servers: BTreeSet::new(),
+
             counts: Counts::default(),
         }
     }
@@ -96,6 +111,7 @@ impl<'a> Search<'a> {
     /// `seeds` are those of the random runs.
     pub(super) fn run(&mut self, seeds: Range<u64>) -> Result<(), Stop> {
         let first = self.try_plan(&[])?;
+        self.counts.effects.set_default_run(&first);
         let sites = self.repeat_default_run(&first)?;
 
         let settings = &self.subject.settings;
@@ -119,7 +135,7 @@ impl<'a> Search<'a> {
                 self.aim_at(fault, seeds.start, sites)?;
             }
         }
-        self.require_reached_servers(&first)
+        Ok(())
     }
 
     /// Each seed leaves out some faults, so a few seeds can miss one. Luck must not decide whether it is tried.
@@ -146,22 +162,6 @@ impl<'a> Search<'a> {
         self.rule_out_lost_threads()?;
         self.rule_out_earlier_runs(&run)?;
         Err(Stop::Violated { plan: shrink(self.subject, prefix, run), seed: Some(seed) })
-    }
-
-    /// A pass says nothing about a server that has refused the default run, and that no other run has
-    /// reached.
-    fn require_reached_servers(&self, default_run: &Run) -> Result<(), Stop> {
-        let allowed = &self.subject.settings.unreached_servers;
-        for (server, why) in &default_run.refusals {
-            let is_allowed = allowed.iter().any(|name| name.eq_ignore_ascii_case(server));
-            if !is_allowed && !self.reached_servers.contains(server) {
-                return Err(Stop::Unsupported(format!(
-                    "no client reaches {server} in any run: {why}. If that is intended, add \
-                     `.allow_unreached({server:?})`"
-                )));
-            }
-        }
-        Ok(())
     }
 
     /// Tests that runs are independent. The first one has initialised lazy statics, which may take random
@@ -295,7 +295,7 @@ impl<'a> Search<'a> {
         self.counts.features.add(&run.features);
         self.counts.effects.add(run);
         self.counts.has_unfinished_run |= matches!(run.failure, Some(Failure::Unfinished(_)));
-        self.reached_servers.extend(run.reached_servers.iter().cloned());
+
         for goal in &run.reached {
             *self.counts.reached.entry(goal.clone()).or_default() += 1;
         }

@@ -34,11 +34,6 @@ pub(super) struct Settings {
     /// Whether the user has chosen the seed, so that no run has another.
     pub(super) is_seed_fixed: bool,
     pub(super) is_fail_stop: bool,
-    /// The servers that may refuse every client.
-    pub(super) unreached_servers: Vec<String>,
-    /// The hosts whose files need not be within the reach of a power cut.
-    pub(super) scratch_writers: Vec<String>,
-    pub(super) allows_shared_statics: bool,
     pub(super) sector_size: usize,
     /// The reading of the clocks at the start of a run.
     pub(super) start: Duration,
@@ -62,9 +57,7 @@ impl Default for Settings {
             seed: 0,
             is_seed_fixed: false,
             is_fail_stop: false,
-            unreached_servers: Vec::new(),
-            scratch_writers: Vec::new(),
-            allows_shared_statics: false,
+
             sector_size: 512,
             start: FIRST_START,
         }
@@ -98,6 +91,11 @@ impl Settings {
         !self.is_seed_fixed && !self.random_runs.is_empty()
     }
 
+    /// Whether there is any run besides the default one.
+    pub(super) fn may_deviate(&self) -> bool {
+        self.deviations > 0 || !self.random_runs.is_empty()
+    }
+
     /// The bounds in one line.
     pub(super) fn bounds(&self) -> String {
         let mut bounds = vec![
@@ -112,40 +110,10 @@ impl Settings {
     }
 
     /// What no run tries, whatever the number of deviations.
-    pub(super) fn untried(&self, has_fresh_statics: bool) -> Vec<String> {
-        let absent = Fault::ALL.into_iter().filter(|fault| self.budget(*fault) == 0);
-        let mut faults: Vec<&str> = absent.map(Fault::plural).collect();
-        faults.extend(["one-way cuts of a link", "spurious wake-ups", "clock drift"]);
-
-        let tasks = if self.steers_tasks {
-            format!(
-                "preemption before a task's first tokio operation, just before `lock()` or between plain \
-                 statements; some choices of a `select!` with more than {} branches",
-                self.select_branches
-            )
-        } else {
-            let reason = if cfg!(tokio_unstable) { "turned off" } else { "they need `--cfg tokio_unstable`" };
-            format!("other orders of tasks and choices of `select!` ({reason})")
-        };
-        let threads = "races between plain statements, uncontended locks or lookups of paths (threads switch only at \
-                       waits, wakes, and changes or repeated reads of files)";
-        let statics = if has_fresh_statics {
-            "the loss of state in the statics of C libraries (they survive a simulated crash)"
-        } else {
-            "the loss of state in statics (hosts share them, and they survive a simulated crash, except with \
-             `intercept_io!(unsafe fresh_statics)`)"
-        };
-        let mut untried = vec![
-            format!("{}, most delays over {}", faults.join(", "), seconds(self.longest_delay())),
-            tasks,
-            threads.to_owned(),
-            statics.to_owned(),
-            "signals and errors of `accept` (no signal is sent, and `accept` never fails)".to_owned(),
-        ];
-        if !self.tries_other_seeds() {
-            let reason = if self.is_seed_fixed { "`seed` fixes them" } else { "they need `random_runs`" };
-            untried.push(format!("other random numbers of the program ({reason})"));
-        }
-        untried
+    pub(super) fn untried(&self) -> String {
+        let faults = if self.budgets == [0; _] { "faults" } else { "other faults" };
+        format!(
+            "{faults}, the order in which spawned tasks start, races between plain statements, and the manual's other limits"
+        )
     }
 }

@@ -1,6 +1,7 @@
 //! Each common defect is found, and its correction passes.
 
 use crate::programs::{CASES, Case, Needs, SECOND, pause, stale_answer_after};
+use crate::simulation_of;
 use quorate::prelude::Tier;
 use quorate_tokio::Simulation;
 
@@ -9,7 +10,7 @@ fn cases() -> impl Iterator<Item = &'static Case> {
 }
 
 fn simulation(case: &'static Case, is_fixed: bool) -> Simulation {
-    case.bounds(Simulation::new(move |sim| (case.program)(sim, is_fixed))).named("cases", case.name)
+    case.bounds(simulation_of(move |sim| (case.program)(sim, is_fixed))).named("cases", case.name)
 }
 
 #[test]
@@ -39,7 +40,7 @@ fn no_mix_of_faults_fails_a_client_that_retries() {
 #[test]
 fn a_timeout_of_any_length_expires() {
     for millis in [1, 70, 30_000, 1_800_000] {
-        let simulation = Simulation::new(move |sim| stale_answer_after(SECOND / 1000 * millis, sim, false));
+        let simulation = simulation_of(move |sim| stale_answer_after(SECOND / 1000 * millis, sim, false));
         simulation.deviations(1).fails_with("an old answer").check();
     }
 }
@@ -47,7 +48,7 @@ fn a_timeout_of_any_length_expires() {
 #[test]
 fn an_unrelated_timer_hides_no_timeout() {
     for millis in [250, 1_000, 3_300] {
-        let simulation = Simulation::new(move |sim| {
+        let simulation = simulation_of(move |sim| {
             stale_answer_after(SECOND / 1000 * millis, sim, false);
             sim.host("ticker", || async {
                 loop {
@@ -85,7 +86,7 @@ fn a_task_is_preempted_between_two_locks_while_another_request_arrives() {
     use std::sync::Arc;
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
-    let simulation = Simulation::new(|sim| {
+    let simulation = simulation_of(|sim| {
         sim.host("db", || async {
             let listener = listen().await;
             let counter = Arc::new(tokio::sync::Mutex::new(0));

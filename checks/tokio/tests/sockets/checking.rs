@@ -8,6 +8,12 @@ use std::fmt::Display;
 use std::process::Command;
 use std::sync::{Arc, Mutex};
 
+/// A simulation that may pass in the main workspace too, where tasks have only one order.
+#[track_caller]
+pub(crate) fn simulation_of(setup: impl Fn(&mut Setup) + Send + Sync + 'static) -> Simulation {
+    Simulation::new(setup).waive("tasks", "`checks/tokio/crates` tries their orders")
+}
+
 /// The outcome of a check that may fail.
 pub(crate) fn outcome(simulation: Simulation) -> Outcome {
     Check::from(simulation).run(&Context { traces: None, ..Context::default() }, "test")
@@ -21,6 +27,15 @@ pub(crate) fn assert_stops(simulation: Simulation, text: &str) -> String {
         Conclusion::Unsound { why } if why.contains(text) => why.clone(),
         _ => panic!("{text}: {result:?}"),
     }
+}
+
+/// Returns the outcome of a check that is undecided for the gap `name`, whose words must contain `text`.
+#[track_caller]
+pub(crate) fn assert_gap(simulation: Simulation, name: &str, text: &str) -> Outcome {
+    let outcome = outcome(simulation);
+    let has_gap = outcome.gaps().any(|gap| gap.name() == name && gap.to_string().contains(text));
+    assert!(has_gap && outcome.exit_code() == 3, "{name}, {text}: {outcome:?}");
+    outcome
 }
 
 /// What a check that must pass says it has not tried.
@@ -49,7 +64,7 @@ pub(crate) fn in_a_new_process(test: impl FnOnce()) {
 pub(crate) fn alone<F: Future<Output = ()> + 'static>(
     main: impl Fn() -> F + Send + Sync + 'static,
 ) -> Simulation {
-    Simulation::new(move |sim| sim.client("app", main())).deviations(0)
+    simulation_of(move |sim| sim.client("app", main())).deviations(0)
 }
 
 /// Collects results across runs.
@@ -69,6 +84,6 @@ pub(crate) fn results(
 ) -> Vec<String> {
     let seen = Seen::default();
     let shared = seen.clone();
-    bounds(Simulation::new(move |sim| setup(sim, shared.clone())).deviations(1)).check();
+    bounds(simulation_of(move |sim| setup(sim, shared.clone())).deviations(1)).check();
     seen.0.lock().unwrap().iter().cloned().collect()
 }

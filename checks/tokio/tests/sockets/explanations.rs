@@ -2,7 +2,7 @@
 
 use crate::programs::{SECOND, call_once, echo, pause};
 use crate::system::sync_dir;
-use crate::{alone, in_a_new_process};
+use crate::{alone, in_a_new_process, simulation_of};
 use quorate::trace::{Trace, TraceStep};
 use quorate_tokio::{Setup, Simulation, cut_power, folder};
 use std::fs::{self, File};
@@ -28,7 +28,7 @@ fn effects(step: &TraceStep) -> Vec<String> {
 
 /// The reason of a simulation that does not finish, its last step, and the lines that name those who wait.
 fn deadlock(setup: fn(&mut Setup)) -> (String, TraceStep, Vec<String>) {
-    let result = Simulation::new(setup).deviations(0).fails_with("never finishes").check().results.remove(0);
+    let result = simulation_of(setup).deviations(0).fails_with("never finishes").check().results.remove(0);
     let last = Trace::load(&result.trace.unwrap()).unwrap().harness.unwrap().steps.pop().unwrap();
 
     let lines = last.extra["logs"].as_array().unwrap().iter();
@@ -184,7 +184,7 @@ fn a_file_change_shows_the_function_that_makes_it() {
         log.write_all(b"x").unwrap();
     }
 
-    let simulation = Simulation::new(|sim| {
+    let simulation = simulation_of(|sim| {
         fs::write(folder("app").join("log"), "").unwrap();
         sim.blocking_client("app", || {
             append(&File::options().append(true).open(folder("app").join("log")).unwrap());
@@ -273,7 +273,7 @@ fn a_blocking_job_shows_the_function_that_has_spawned_it_and_never_another() {
     let in_own_runtime = |threads: usize| {
         let runtime =
             move || tokio::runtime::Builder::new_multi_thread().max_blocking_threads(threads).build();
-        Simulation::new(move |sim| {
+        simulation_of(move |sim| {
             sim.blocking_client("app", move || runtime().unwrap().block_on(jobs::save_all()))
         })
     };
@@ -287,7 +287,7 @@ fn a_blocking_job_shows_the_function_that_has_spawned_it_and_never_another() {
 
 #[test]
 fn a_send_shows_the_function_that_makes_it() {
-    let simulation = Simulation::new(|sim| {
+    let simulation = simulation_of(|sim| {
         sim.host("db", echo);
         sim.client("app", async { assert!(call_once(1).await.is_err(), "planted") });
     });
@@ -303,14 +303,14 @@ fn a_runtime_that_waits_for_its_tasks_shows_no_line() {
         std::thread::sleep(SECOND);
         std::process::abort();
     }
-    let simulation = Simulation::new(|sim| sim.blocking_client("app", main));
+    let simulation = simulation_of(|sim| sim.blocking_client("app", main));
     let effects = Vec::from_iter(steps(simulation, "aborts").iter().flat_map(effects));
     assert_eq!(effects, ["waits for the end of a sleep in main"]);
 }
 
 /// What the step of a power cut says after `work`. The disk starts with the files `index` and `old`.
 fn damage(work: fn(&Path)) -> String {
-    let simulation = Simulation::new(move |sim| {
+    let simulation = simulation_of(move |sim| {
         fs::write(folder("db").join("index"), [0; 2_000]).unwrap();
         fs::write(folder("db").join("old"), "old").unwrap();
         sim.host("db", move || async move { work(&folder("db")) });
@@ -361,7 +361,7 @@ fn a_power_cut_names_each_damaged_file_and_what_it_has_lost() {
 
 #[test]
 fn a_power_cut_of_the_search_names_its_damage_too() {
-    let simulation = Simulation::new(|sim| {
+    let simulation = simulation_of(|sim| {
         fs::write(folder("db").join("log"), "").unwrap();
         let mut starts = 0;
         sim.blocking_host("db", move || {

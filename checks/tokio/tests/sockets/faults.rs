@@ -1,7 +1,7 @@
 //! Pauses, disk errors, and the faults that a client causes.
 
 use crate::programs::{SECOND, call_once, echo, pause, serve};
-use crate::{Seen, alone, assert_stops, caveats, results};
+use crate::{Seen, alone, assert_stops, caveats, results, simulation_of};
 use quorate_tokio::{Setup, Simulation, address, cut_power, folder, heal, kill, partition, restart};
 use std::cell::Cell;
 use std::fs::{self, File};
@@ -13,7 +13,7 @@ use tokio::time::{Instant, timeout};
 #[test]
 fn a_pause_makes_a_timer_late() {
     let simulation = |is_fixed: bool| {
-        let simulation = Simulation::new(move |sim| {
+        let simulation = simulation_of(move |sim| {
             let expiry = Instant::now() + 10 * SECOND;
             let is_taken = Rc::new(Cell::new(false));
             let taken = Rc::clone(&is_taken);
@@ -37,7 +37,7 @@ fn a_pause_makes_a_timer_late() {
 
 /// Appends records of four bytes. The corrected server removes what a failed append has left.
 fn appender(is_fixed: bool) -> Simulation {
-    let simulation = Simulation::new(move |sim| {
+    let simulation = simulation_of(move |sim| {
         fs::write(folder("db").join("log"), "").unwrap();
         sim.host("db", move || {
             let mut log = File::options().append(true).open(folder("db").join("log")).unwrap();
@@ -75,7 +75,7 @@ fn a_failed_append_leaves_bytes_behind() {
 #[test]
 fn a_second_sync_does_not_save_the_bytes_of_a_failed_one() {
     let simulation = |writes_again: bool| {
-        let simulation = Simulation::new(move |sim| {
+        let simulation = simulation_of(move |sim| {
             let path = folder("db").join("state");
             fs::write(&path, "old").unwrap();
             sim.host("db", move || {
@@ -106,7 +106,7 @@ fn a_second_sync_does_not_save_the_bytes_of_a_failed_one() {
 #[test]
 fn a_client_stops_and_starts_a_server_without_a_deviation() {
     for stop in [kill, cut_power] {
-        let simulation = Simulation::new(move |sim| {
+        let simulation = simulation_of(move |sim| {
             sim.host("db", echo);
             sim.client("app", async move {
                 stop("db");
@@ -144,7 +144,7 @@ fn what_survives_a_clients_power_cut_is_a_deviation() {
 
 #[test]
 fn a_clients_partition_holds_packets_until_it_is_healed() {
-    let simulation = Simulation::new(|sim| {
+    let simulation = simulation_of(|sim| {
         sim.host("db", echo);
         sim.client("other", async { assert_eq!(call_once(2).await.unwrap(), 2) });
         sim.client("app", async {
@@ -187,7 +187,7 @@ fn a_deviation_keeps_its_packet_when_a_partition_drops_another() {
 
 /// A server that calls `stop` if a sync fails, and `then` once it has answered. Its client repeats the request.
 fn stopping_server(stop: fn(), then: fn()) -> Simulation {
-    let simulation = Simulation::new(move |sim| {
+    let simulation = simulation_of(move |sim| {
         fs::write(folder("db").join("log"), "").unwrap();
         sim.host("db", move || {
             serve(move |request| {

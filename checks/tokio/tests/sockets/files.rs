@@ -2,7 +2,7 @@
 
 use crate::programs::{SECOND, call_once, listen, pause};
 use crate::system::sync_dir;
-use crate::{alone, assert_stops, caveats, results};
+use crate::{alone, assert_stops, caveats, results, simulation_of};
 use quorate_tokio::{Simulation, folder};
 use std::cell::Cell;
 use std::fs::{self, File};
@@ -89,7 +89,7 @@ fn each_sector_is_kept_or_lost_with_any_length() {
 /// A record of three pages counts as whole if the file is long enough, and if the `checked` bytes are right.
 fn record(checked: fn(&[u8]) -> &[u8]) -> Simulation {
     const RECORD: [u8; 3 * 4096] = [7; _];
-    let simulation = Simulation::new(move |sim| {
+    let simulation = simulation_of(move |sim| {
         fs::write(folder("db").join("log"), "").unwrap();
         sim.host("db", move || async move {
             let log = fs::read(folder("db").join("log")).unwrap();
@@ -183,7 +183,7 @@ fn a_sync_of_a_directory_saves_no_contents() {
 
 /// A log of records of this length, each appended by one write. The corrected one removes a last record that is short.
 fn log_of_records(length: usize, is_fixed: bool) -> Simulation {
-    let simulation = Simulation::new(move |sim| {
+    let simulation = simulation_of(move |sim| {
         sim.blocking_host("db", move || {
             let mut log = File::options().create(true).append(true).open(folder("db").join("log")).unwrap();
             let excess = log.metadata().unwrap().len() % length as u64;
@@ -251,7 +251,7 @@ fn a_kill_interrupts_a_job_between_any_two_operations() {
 
 #[test]
 fn a_lock_excludes_until_its_file_is_closed_or_its_host_crashes() {
-    let simulation = Simulation::new(|sim| {
+    let simulation = simulation_of(|sim| {
         sim.host("db", || async {
             let open = || File::create(folder("db").join("lock")).unwrap();
             open().lock().unwrap();
@@ -282,7 +282,7 @@ fn a_duplicate_keeps_the_lock_of_a_closed_file() {
 #[test]
 fn one_power_cut_exposes_a_reply_before_its_sync() {
     let simulation = |waits: bool| {
-        Simulation::new(move |sim| {
+        simulation_of(move |sim| {
             fs::write(folder("db").join("log"), "").unwrap();
             sim.host("db", move || async move {
                 let (mut stream, _) = listen().await.accept().await.unwrap();

@@ -6,13 +6,18 @@ mod cases;
 mod faults;
 mod files;
 mod fresh;
+mod laws;
 mod maps;
 mod network;
 mod oracle;
+mod raw;
 mod recovery;
 mod requests;
+mod restarts;
 mod sharers;
 mod signals;
+mod tasks;
+mod temporary;
 mod timeouts;
 
 // The tests with shared statics have these modules too.
@@ -26,7 +31,9 @@ mod programs;
 mod system;
 mod unreached;
 
-use checking::{Seen, alone, assert_stops, caveats, in_a_new_process, results};
+use checking::{
+    Seen, alone, assert_gap, assert_stops, caveats, in_a_new_process, outcome, results, simulation_of,
+};
 
 // SAFETY: the tests share only values on the heap with their hosts.
 quorate_tokio::intercept_io!(unsafe fresh_statics);

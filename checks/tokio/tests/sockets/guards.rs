@@ -1,8 +1,8 @@
 //! A check harms nothing real, and says what it cannot simulate.
 
 use crate::programs::SECOND;
-use crate::{alone, assert_stops};
-use quorate_tokio::{Simulation, address, folder};
+use crate::{alone, assert_stops, simulation_of};
+use quorate_tokio::{address, folder};
 use std::fs::{self, File, Permissions};
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::{TcpListener, TcpStream, UdpSocket};
@@ -153,7 +153,7 @@ fn a_wait_that_the_simulation_cannot_see_is_named() {
 fn a_stall_names_the_deviation_that_leads_to_it() {
     let (reader, _writer) = io::pipe().unwrap();
     let reader = Arc::new(reader);
-    let simulation = Simulation::new(move |sim| {
+    let simulation = simulation_of(move |sim| {
         let reader = Arc::clone(&reader);
         let mut starts = 0;
         sim.blocking_host("db", move || {
@@ -171,12 +171,14 @@ fn a_stall_names_the_deviation_that_leads_to_it() {
 
 #[test]
 #[allow(unsafe_code, reason = "makes system calls by their numbers")]
-fn a_change_of_a_file_by_the_number_of_its_call_is_refused() {
-    for number in [libc::SYS_fsync, libc::SYS_fdatasync, libc::SYS_flock, libc::SYS_ftruncate] {
-        // SAFETY: none of these calls takes a pointer.
-        assert_refused(&format!("syscall({number})"), move || unsafe { libc::syscall(number, -1, 0) });
+fn a_call_that_is_not_simulated_is_refused_by_its_number_too() {
+    let io_uring = format!("syscall({})", libc::SYS_io_uring_setup);
+    for (number, name) in [(libc::SYS_syncfs, "syncfs"), (libc::SYS_io_uring_setup, &io_uring)] {
+        // SAFETY: with these arguments, neither call reads memory.
+        assert_refused(name, move || unsafe { libc::syscall(number, -1, 0) });
     }
-    // SAFETY: likewise.
+
+    // SAFETY: the call takes no pointer.
     alone(|| async { assert!(unsafe { libc::syscall(libc::SYS_gettid) } > 0) }).check();
 }
 
@@ -217,10 +219,10 @@ fn a_host_that_awaits_a_signal_does_not_catch_the_real_one() {
 
 #[test]
 fn a_wrong_setup_is_named() {
-    assert_stops(Simulation::new(|sim| sim.host("db", || async {})), "has no client");
-    assert_stops(Simulation::new(|sim| sim.client("localhost", async {})), "names a host \"localhost\"");
+    assert_stops(simulation_of(|sim| sim.host("db", || async {})), "has no client");
+    assert_stops(simulation_of(|sim| sim.client("localhost", async {})), "names a host \"localhost\"");
     assert_refused("the unknown host typo", || address("typo"));
-    let twins = Simulation::new(|sim| {
+    let twins = simulation_of(|sim| {
         sim.host("db", || async {});
         sim.client("db", async {});
     });

@@ -3,7 +3,7 @@
 #![allow(unsafe_code, reason = "changes the environment, and calls the C library as C code does")]
 
 use crate::programs::{SECOND, pause};
-use crate::{Seen, alone, caveats, in_a_new_process, results};
+use crate::{Seen, alone, caveats, in_a_new_process, results, simulation_of};
 use quorate_tokio::{Setup, Simulation, folder};
 use std::env;
 use std::fs::{self, File};
@@ -40,7 +40,7 @@ fn shadow_hook_and_exit() {
 
 /// A server that calls `install`, and then `work`.
 fn server(install: fn(), work: fn()) -> Simulation {
-    let simulation = Simulation::new(move |sim| {
+    let simulation = simulation_of(move |sim| {
         sim.host("db", move || async move {
             install();
             work();

@@ -3,8 +3,8 @@
 #![allow(unsafe_code, reason = "calls `fcntl`")]
 
 use crate::programs::{SECOND, pause};
-use crate::{Seen, results};
-use quorate_tokio::{Setup, Simulation, folder, kill};
+use crate::{Seen, results, simulation_of};
+use quorate_tokio::{Setup, folder, kill};
 use std::cell::Cell;
 use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, Seek, SeekFrom, Write};
@@ -48,7 +48,7 @@ fn processes_that_start_together_race_for_a_lock_file() {
 
     for add in kinds {
         let simulation = |is_fixed: bool| {
-            Simulation::new(move |sim| {
+            simulation_of(move |sim| {
                 let holders = Cell::new(0);
                 let work = Rc::new(move || contend(&holders, is_fixed));
                 add(sim, "a", work.clone());
@@ -64,7 +64,7 @@ fn processes_that_start_together_race_for_a_lock_file() {
 
 #[test]
 fn processes_with_folders_of_their_own_cost_no_runs() {
-    let simulation = Simulation::new(|sim| {
+    let simulation = simulation_of(|sim| {
         for name in ["a", "b"] {
             sim.blocking_host(name, move || fs::write(folder(name).join("data"), "text").unwrap());
         }
@@ -102,7 +102,7 @@ const WAITING_LOCKS: [fn(&File); 3] = [
 #[test]
 fn a_lock_that_waits_excludes_other_hosts_even_across_crashes() {
     let simulation = |lock: fn(&File)| {
-        let simulation = Simulation::new(move |sim| {
+        let simulation = simulation_of(move |sim| {
             let path = folder("a").join("owner");
             for name in ["a", "b"] {
                 let path = path.clone();
@@ -157,7 +157,7 @@ fn a_wait_for_a_lock_ends_when_its_holder_is_killed_and_not_before() {
             results(|it| it.deviations(0).allow_shared_statics(), move |sim, seen| program(sim, seen, true)),
             ["5s"]
         );
-        let stuck = Simulation::new(move |sim| program(sim, Seen::default(), false));
+        let stuck = simulation_of(move |sim| program(sim, Seen::default(), false));
         stuck.fails_with("app never finishes").check();
     }
 }
@@ -266,7 +266,7 @@ fn drawn_range_locks_of_two_hosts_have_the_results_of_two_real_processes() {
     let seeds = Vec::from_iter((0..400).map(|_| random.u64(..)));
     let real = real_results(&seeds);
 
-    let simulation = Simulation::new(move |sim| {
+    let simulation = simulation_of(move |sim| {
         for (name, own) in [("a", 0), ("b", 1)] {
             let calls = Vec::from_iter(seeds.iter().copied().zip(real.clone()).enumerate());
             sim.blocking_client(name, move || {
@@ -286,7 +286,7 @@ fn drawn_range_locks_of_two_hosts_have_the_results_of_two_real_processes() {
 
 #[test]
 fn a_conflicting_range_lock_names_the_process_of_its_host() {
-    let simulation = Simulation::new(|sim| {
+    let simulation = simulation_of(|sim| {
         let ids = Rc::new([Cell::new(0), Cell::new(0)]);
         for (name, byte) in [("a", 0), ("b", 1)] {
             let ids = Rc::clone(&ids);

@@ -1,10 +1,11 @@
 //! Random runs with many deviations.
 
 use crate::election::election;
+use crate::simulation_of;
 use quorate_tokio::Simulation;
 
 fn simulation(is_fixed: bool) -> Simulation {
-    Simulation::new(move |sim| election(sim, is_fixed)).deviations(0)
+    simulation_of(move |sim| election(sim, is_fixed)).deviations(0)
 }
 
 #[test]

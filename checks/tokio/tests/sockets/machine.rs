@@ -2,7 +2,7 @@
 //! machine.
 
 use crate::programs::{SECOND, call_once, echo, pause};
-use crate::{Seen, results};
+use crate::{Seen, results, simulation_of};
 use quorate_tokio::{Setup, Simulation, cut_power, folder, kill, reached, restart};
 use rustix::fs::{AtFlags, CWD, Dir, StatxFlags, Timespec, Timestamps, UTIME_NOW, UTIME_OMIT};
 use rustix::process::{Pid, test_kill_process};
@@ -18,7 +18,7 @@ const START: u64 = 1_700_000_000;
 
 /// A simulation of one client, which gets its folder.
 fn on_disk(main: impl Fn(&Path) + Copy + Send + Sync + 'static) -> Simulation {
-    Simulation::new(move |sim| sim.blocking_client("app", move || main(&folder("app")))).deviations(1)
+    simulation_of(move |sim| sim.blocking_client("app", move || main(&folder("app")))).deviations(1)
 }
 
 fn names(directory: &Path) -> Vec<String> {
@@ -152,7 +152,7 @@ fn drawn_calls_change_the_same_times_as_on_linux() {
 
 #[test]
 fn every_call_reports_the_times_of_a_file_that_a_power_cut_has_restored() {
-    let simulation = Simulation::new(|sim| {
+    let simulation = simulation_of(|sim| {
         create(&folder("db"), &["log"]);
         sim.blocking_host("db", || {
             sleep(SECOND);
@@ -192,7 +192,7 @@ fn a_lock_file_with_a_process_id_is_stale_only_after_a_crash() {
     for is_running in probes {
         let is_locked =
             move || fs::read_to_string(folder("db").join("lock")).unwrap().parse().is_ok_and(is_running);
-        let simulation = Simulation::new(move |sim| {
+        let simulation = simulation_of(move |sim| {
             create(&folder("db"), &["lock"]);
             sim.blocking_host("db", move || {
                 assert!(!is_locked(), "another server is running");
@@ -232,7 +232,7 @@ fn each_start_has_its_own_process_id_which_exec_keeps() {
 
 #[test]
 fn successive_readings_of_the_wall_clock_differ() {
-    let simulation = Simulation::new(|sim| {
+    let simulation = simulation_of(|sim| {
         sim.host("db", echo);
         sim.client("app", async {
             let before = UNIX_EPOCH.elapsed().unwrap();
@@ -309,14 +309,14 @@ fn a_loop_that_waits_for_a_clock_ends() {
                 assert!(end.elapsed() >= SECOND / 1_000);
             };
             on_disk(move |_| work()).check();
-            Simulation::new(move |sim| sim.client("app", async move { work() })).deviations(1).check();
+            simulation_of(move |sim| sim.client("app", async move { work() })).deviations(1).check();
         }
     }
 }
 
 #[test]
 fn readings_of_the_clock_between_polls_take_no_time() {
-    let simulation = Simulation::new(|sim| {
+    let simulation = simulation_of(|sim| {
         sim.client("app", async {
             let start = Instant::now();
             for _ in 0..100 {

@@ -33,7 +33,9 @@ mod threads;
 mod unreached;
 mod verdicts;
 
-use checking::{Seen, alone, assert_stops, caveats, in_a_new_process, outcome, results};
+use checking::{
+    Seen, alone, assert_gap, assert_stops, caveats, in_a_new_process, outcome, results, simulation_of,
+};
 
 quorate_tokio::intercept_io!();
 

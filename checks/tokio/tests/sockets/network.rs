@@ -1,7 +1,7 @@
 //! Names, addresses, time, and what each fault does to the network.
 
 use crate::programs::{SECOND, call, call_once, connect, echo, listen, pause};
-use crate::{Seen, assert_stops, results};
+use crate::{Seen, assert_gap, results, simulation_of};
 use quorate_tokio::{Setup, Simulation, address, cut_power, folder, restart};
 use std::io::ErrorKind;
 use std::time::{Instant, SystemTime};
@@ -11,7 +11,7 @@ use tokio::time::timeout;
 
 #[test]
 fn each_host_has_a_name_two_addresses_and_a_loopback() {
-    let simulation = Simulation::new(|sim| {
+    let simulation = simulation_of(|sim| {
         sim.host("db", || async {
             let _private = TcpListener::bind("localhost:81").await.unwrap();
             let listener = TcpListener::bind("[::]:80").await.unwrap();
@@ -129,7 +129,7 @@ fn the_destructors_of_a_crashed_host_send_nothing() {
         }
     }
 
-    let simulation = Simulation::new(|sim| {
+    let simulation = simulation_of(|sim| {
         sim.host("db", || async {
             let _stream = Polite(listen().await.accept().await.unwrap().0);
             std::future::pending().await
@@ -147,7 +147,7 @@ fn the_destructors_of_a_crashed_host_send_nothing() {
 
 #[test]
 fn busy_loops_do_not_stop_the_clock() {
-    let simulation = Simulation::new(|sim| {
+    let simulation = simulation_of(|sim| {
         sim.host("db", || async {
             let start = Instant::now();
             while start.elapsed() < SECOND / 100 {
@@ -162,7 +162,7 @@ fn busy_loops_do_not_stop_the_clock() {
 
 #[test]
 fn hosts_wake_each_other_through_a_shared_channel() {
-    let simulation = Simulation::new(|sim| {
+    let simulation = simulation_of(|sim| {
         let (sender, receiver) = tokio::sync::oneshot::channel();
         sim.client("waiter", async { assert_eq!(receiver.await, Ok(Instant::now())) });
         sim.client("waker", async {
@@ -175,7 +175,7 @@ fn hosts_wake_each_other_through_a_shared_channel() {
 
 #[test]
 fn unix_sockets_connect_by_their_path() {
-    let simulation = Simulation::new(|sim| {
+    let simulation = simulation_of(|sim| {
         sim.host("db", || async {
             let path = folder("db").join("socket");
             let _ = std::fs::remove_file(&path);
@@ -200,8 +200,8 @@ fn unix_sockets_connect_by_their_path() {
         });
     });
     simulation.clone().deviations(1).check();
-    assert_stops(simulation.clone().deviations(1).resets(1), "strikes in no run");
-    assert_stops(simulation.deviations(1).partitions(1), "strikes in no run");
+    assert_gap(simulation.clone().deviations(1).resets(1), "resets", "strikes in no run");
+    assert_gap(simulation.deviations(1).partitions(1), "partitions", "strikes in no run");
 }
 
 #[test]
@@ -219,7 +219,7 @@ fn the_clock_starts_where_the_test_says() {
 #[test]
 fn keepalive_ends_a_connection_even_if_it_is_set_after_the_power_cut() {
     let simulation = |keeps_alive: bool| {
-        let simulation = Simulation::new(move |sim| {
+        let simulation = simulation_of(move |sim| {
             sim.host("db", echo);
             sim.client("app", async move {
                 let mut stream = connect().await.unwrap();
@@ -241,7 +241,7 @@ fn keepalive_ends_a_connection_even_if_it_is_set_after_the_power_cut() {
 #[test]
 fn closing_with_unread_bytes_drops_what_was_not_sent() {
     let simulation = |length: usize, reads_all: bool| {
-        let simulation = Simulation::new(move |sim| {
+        let simulation = simulation_of(move |sim| {
             sim.host("db", move || async move {
                 let (mut stream, _) = listen().await.accept().await.unwrap();
                 stream.read_exact(&mut vec![0; 1 + usize::from(reads_all)]).await.unwrap();

@@ -1,6 +1,7 @@
 //! An oracle ties a simulation to a model.
 
 use crate::programs::{SECOND, call_once, pause, serve};
+use crate::simulation_of;
 use quorate::oracle::OracleRun;
 use quorate::prelude::*;
 use quorate_tokio::{Setup, Simulation, folder};
@@ -49,7 +50,7 @@ fn simulation(recovers: bool) -> Simulation {
 
 fn finishing(recovers: bool, finish: fn(&mut Setup, OracleRun<Tickets>)) -> Simulation {
     let oracle = Oracle::new(Tickets);
-    let simulation = Simulation::new(move |sim| {
+    let simulation = simulation_of(move |sim| {
         sim.host("db", move || {
             let disk = folder("db");
             let mut last = if recovers { fs::read_dir(&disk).unwrap().count() as u8 } else { 0 };
@@ -95,7 +96,7 @@ fn a_run_that_the_simulation_never_finishes_is_judged_with_the_oracle() {
 
 /// The server holds a run of an oracle that is created for it. It never ends that run, because it is stopped.
 fn held_by_a_server(tickets: &'static [u8]) -> Simulation {
-    let simulation = Simulation::new(move |sim| {
+    let simulation = simulation_of(move |sim| {
         sim.blocking_host("db", move || {
             let oracle = Oracle::new(Tickets);
             let run = oracle.start();

@@ -3,8 +3,8 @@
 
 #![allow(unsafe_code, reason = "calls `futex`, `fcntl` and `parking_lot_core` as locks do")]
 
-use crate::in_a_new_process;
-use quorate_tokio::{Simulation, folder};
+use crate::{in_a_new_process, simulation_of};
+use quorate_tokio::folder;
 use std::fs::File;
 use std::hint::black_box;
 use std::io;
@@ -41,7 +41,7 @@ fn a_host_sees_the_release_of_a_lock_that_is_taken_again_at_once() {
 
         has_started.recv().unwrap();
         let simulation =
-            Simulation::new(|sim| sim.blocking_client("app", || futex(&LOCK, libc::FUTEX_WAIT, CONTENDED)));
+            simulation_of(|sim| sim.blocking_client("app", || futex(&LOCK, libc::FUTEX_WAIT, CONTENDED)));
         simulation.deviations(0).check();
 
         IS_OVER.store(true, SeqCst);
@@ -79,7 +79,7 @@ fn a_host_waits_for_a_bucket_of_parking_lot_that_another_test_holds() {
             });
         });
 
-        let simulation = Simulation::new(|sim| {
+        let simulation = simulation_of(|sim| {
             sim.blocking_client("app", || {
                 IS_WANTED.store(true, SeqCst);
                 spin_until(&WAS_TAKEN);
@@ -94,7 +94,7 @@ fn a_host_waits_for_a_bucket_of_parking_lot_that_another_test_holds() {
 /// Other libraries wait on a word in the stack too, and then for a thread of the run.
 #[test]
 fn a_wait_that_only_looks_like_one_for_a_bucket_gives_up_the_turn() {
-    let simulation = Simulation::new(|sim| {
+    let simulation = simulation_of(|sim| {
         sim.blocking_client("app", || {
             let word = AtomicU32::new(1);
             thread::scope(|scope| {
@@ -122,7 +122,7 @@ fn the_child_processes_of_another_test_hold_no_range_lock_of_a_host() {
 
 #[test]
 fn a_range_lock_that_a_host_holds_is_refused() {
-    let simulation = Simulation::new(|sim| {
+    let simulation = simulation_of(|sim| {
         sim.blocking_client("app", || {
             let [first, second] = [(); 2].map(|()| File::create(folder("app").join("lock")).unwrap());
             lock_range(&first).unwrap();
@@ -151,7 +151,7 @@ fn lock_beside_children(lock: fn(&File)) {
             }
         });
 
-        let simulation = Simulation::new(move |sim| {
+        let simulation = simulation_of(move |sim| {
             sim.blocking_client("app", move || {
                 for _ in 0..100 {
                     lock(&File::create(folder("app").join("lock")).unwrap());

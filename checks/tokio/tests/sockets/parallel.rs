@@ -1,8 +1,8 @@
 //! Tests run one at a time, unless the user asks for more threads.
 
 use crate::checking::IS_CHILD;
-use crate::{alone, assert_stops, in_a_new_process, outcome};
-use quorate_tokio::Simulation;
+use crate::{alone, assert_stops, in_a_new_process, outcome, simulation_of};
+
 use std::process::Command;
 use std::sync::{LazyLock, mpsc};
 use std::thread;
@@ -12,7 +12,7 @@ static TABLE: LazyLock<u64> = LazyLock::new(|| (0..3_000_000).map(std::hint::bla
 
 fn use_the_table() {
     println!("RUST_TEST_THREADS={:?}", std::env::var("RUST_TEST_THREADS"));
-    let simulation = Simulation::new(|sim| sim.blocking_client("app", || assert!(*TABLE > 0)));
+    let simulation = simulation_of(|sim| sim.blocking_client("app", || assert!(*TABLE > 0)));
     simulation.deviations(1).check();
 }
 
@@ -54,22 +54,20 @@ fn a_check_that_stops_names_the_foreign_threads_first() {
             drop(Command::new("true").status());
         })
     };
-    let stuck = || {
-        let simulation = Simulation::new(|sim| sim.blocking_client("app", thread::park));
-        outcome(simulation).results.remove(0).sentence.unwrap()
-    };
+    let stuck = || simulation_of(|sim| sim.blocking_client("app", thread::park));
 
     in_a_new_process(|| {
         assert!(assert_stops(refused(), "posix_spawnp").starts_with("app calls"));
-        assert!(!stuck().contains("other threads"));
+        assert!(!outcome(stuck()).advice.concat().contains("other threads"));
 
         let (sender, receiver) = mpsc::sync_channel::<()>(0);
         let other =
             thread::Builder::new().name("another_test".to_owned()).spawn(move || receiver.iter().count());
         sender.send(()).unwrap();
         let beginning = "other threads of the test program were running (\"another_test\")";
-        for message in [assert_stops(refused(), "posix_spawnp"), stuck()] {
-            assert!(message.starts_with(beginning), "{message}");
+        for simulation in [refused(), stuck()] {
+            let advice = outcome(simulation).advice;
+            assert!(advice[0].starts_with(beginning), "{advice:?}");
         }
 
         drop(sender);

@@ -2,7 +2,7 @@
 
 use crate::programs::SECOND;
 use crate::threads::blocking;
-use crate::{assert_stops, caveats};
+use crate::{assert_stops, caveats, simulation_of};
 use quorate_tokio::{Simulation, folder};
 use std::fs::{self, File};
 use std::io::Write;
@@ -38,7 +38,7 @@ fn write_with(writer: &Writer) {
 
 /// A server that answers after `write`. Its client accepts a timeout, as it must if the power may fail.
 fn service(write: fn()) -> Simulation {
-    let simulation = Simulation::new(move |sim| {
+    let simulation = simulation_of(move |sim| {
         fs::write(folder("db").join("log"), "").unwrap();
         sim.blocking_host("db", move || {
             let socket = UdpSocket::bind("0.0.0.0:80").unwrap();
@@ -100,7 +100,7 @@ fn a_global_thread_that_polls_is_found_without_a_wake() {
 #[test]
 fn a_program_that_waits_for_a_global_pool_is_not_blamed() {
     static WRITER: LazyLock<Writer> = LazyLock::new(|| start_writer(true));
-    let always = Simulation::new(|sim| {
+    let always = simulation_of(|sim| {
         fs::write(folder("db").join("log"), "").unwrap();
         sim.host("db", || async {});
         sim.blocking_client("app", || write_with(&WRITER));
@@ -109,7 +109,7 @@ fn a_program_that_waits_for_a_global_pool_is_not_blamed() {
 
     // This one is first used in a run with a deviation.
     static FALLBACK: LazyLock<Writer> = LazyLock::new(|| start_writer(true));
-    let seldom = Simulation::new(|sim| {
+    let seldom = simulation_of(|sim| {
         fs::write(folder("db").join("log"), "").unwrap();
         sim.host("db", || async {});
         sim.blocking_client("app", || {
@@ -165,7 +165,7 @@ fn a_pool_that_grows_is_only_named_in_the_verdict() {
 
 #[test]
 fn threads_of_each_run_are_not_taken_for_a_global_pool() {
-    let simulation = Simulation::new(|sim| {
+    let simulation = simulation_of(|sim| {
         // The memory of this state is freed after each run, although a stopped thread waits in it.
         let state = Box::new((Mutex::new(()), Condvar::new(), AtomicU8::new(0)));
         sim.blocking_host("db", move || {
@@ -226,7 +226,7 @@ fn a_pool_that_ran_before_the_check_is_named_beside_a_pass_and_a_failure() {
             thread::yield_now();
         }
 
-        Simulation::new(move |sim| {
+        simulation_of(move |sim| {
             let pool = pool.clone();
             sim.blocking_client("app", move || {
                 pool.send(()).unwrap();

@@ -2,7 +2,7 @@
 
 use crate::programs::{SECOND, pause};
 use crate::threads::blocking;
-use crate::{Seen, alone, in_a_new_process, results};
+use crate::{Seen, alone, in_a_new_process, results, simulation_of};
 use quorate_tokio::{Setup, Simulation, folder};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use std::collections::BTreeSet;
@@ -71,7 +71,7 @@ fn exit_ends_only_its_host_and_exec_restarts_it() {
 
 /// A server that does `deed` in its first `failures` starts.
 fn failing_server(failures: u32, deed: fn()) -> Simulation {
-    let simulation = Simulation::new(move |sim| {
+    let simulation = simulation_of(move |sim| {
         let mut starts = 0;
         sim.blocking_host("db", move || {
             starts += 1;
@@ -132,7 +132,7 @@ fn limits_and_space_are_the_hosts_own() {
 fn many_stopped_threads_leave_only_the_files_of_the_first_and_the_last_run_open() {
     let roots = Seen::default();
     let seen = roots.clone();
-    let simulation = Simulation::new(move |sim| {
+    let simulation = simulation_of(move |sim| {
         seen.add(folder("db").display());
         sim.blocking_host("db", || {
             let _file = File::create(folder("db").join("log")).unwrap();

@@ -1,7 +1,7 @@
 //! Stores that must open again after a crash, and must not mistake a failed read for an empty disk.
 
 use crate::programs::{SECOND, pause};
-use crate::{assert_stops, caveats};
+use crate::{assert_gap, caveats, simulation_of};
 use quorate_tokio::{Simulation, cut_power, folder, kill, reached};
 use std::fs::{self, File};
 use std::io::{self, ErrorKind};
@@ -13,7 +13,7 @@ use std::thread::sleep;
 
 /// The recipe of `docs/check/start.md`.
 fn recipe(open: fn(&Path)) -> Simulation {
-    let simulation = Simulation::new(move |sim| {
+    let simulation = simulation_of(move |sim| {
         let is_open = Arc::new(AtomicBool::new(false));
         let flag = Arc::clone(&is_open);
         sim.blocking_host("db", move || {
@@ -50,7 +50,7 @@ fn the_recipe_for_a_store_finds_one_that_never_opens_again() {
 
 /// A program that stores a byte at its first start, and then returns. The client reads it after `outage`.
 fn short_lived(is_synced: bool, outage: fn()) -> Simulation {
-    Simulation::new(move |sim| {
+    simulation_of(move |sim| {
         let path = folder("db").join("state");
         fs::write(&path, [0]).unwrap();
         let is_stored = Arc::new(AtomicBool::new(false));
@@ -96,7 +96,7 @@ fn a_power_cut_takes_the_unsynced_data_of_a_process_that_has_ended() {
 
 /// A service that has stored one byte. `load` must return it, or panic.
 fn service(load: fn(&Path) -> Vec<u8>) -> Simulation {
-    let simulation = Simulation::new(move |sim| {
+    let simulation = simulation_of(move |sim| {
         let path = folder("db").join("state");
         fs::write(&path, [7]).unwrap();
         sim.blocking_host("db", move || {
@@ -126,21 +126,21 @@ fn a_failed_read_that_passes_for_an_empty_state_is_found() {
         |path| fs::read_dir(path.parent().unwrap()).map_or(Vec::new(), |_| vec![7]),
     ];
     for load in careless {
-        assert!(caveats(service(load).disk_errors(1)).contains("errors of reads and of `open`"));
+        assert!(caveats(service(load).disk_errors(1)).contains("other faults"));
         service(load).read_errors(1).fails_with("an empty state").check();
     }
     service(careless[0]).read_errors(1).deviations(0).random_runs(0..50).fails_with("an empty state").check();
 
     let careful = service(|path| or_empty_if_new(fs::read(path))).read_errors(1);
-    assert!(!caveats(careful.sometimes("a failed read")).contains("errors of reads"));
+    careful.sometimes("a failed read").check();
 }
 
 #[test]
 fn only_the_reads_of_a_server_in_the_folders_fail() {
-    let simulation = Simulation::new(|sim| {
+    let simulation = simulation_of(|sim| {
         fs::write(folder("db").join("state"), [7]).unwrap();
         sim.blocking_host("db", || drop(fs::read("/proc/self/status").unwrap()));
         sim.blocking_client("app", || drop(fs::read(folder("db").join("state")).unwrap()));
     });
-    assert_stops(simulation.read_errors(1), "`.read_errors(1)` strikes in no run");
+    assert_gap(simulation.read_errors(1), "read_errors", "`.read_errors(1)` strikes in no run");
 }

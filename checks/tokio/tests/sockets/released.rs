@@ -4,6 +4,7 @@
 //! again. The programs have no waivers, which a replay does not need.
 
 use crate::programs::{SECOND, call_once, echo, pause, stale_answer_after};
+use crate::simulation_of;
 use crate::switches::two_kinds_of_waiter;
 use crate::threads::{logging_service, racing_counter};
 use quorate::trace::Trace;
@@ -56,16 +57,16 @@ const DEFECTS: [Defect; 11] = [
 ];
 
 fn stale_answer(is_fixed: bool) -> Simulation {
-    Simulation::new(move |sim| stale_answer_after(SECOND, sim, is_fixed)).deviations(1)
+    simulation_of(move |sim| stale_answer_after(SECOND, sim, is_fixed)).deviations(1)
 }
 
 fn missing_sync(is_fixed: bool) -> Simulation {
-    Simulation::new(move |sim| logging_service(sim, is_fixed)).deviations(1).power_cuts(1)
+    simulation_of(move |sim| logging_service(sim, is_fixed)).deviations(1).power_cuts(1)
 }
 
 /// Only a random run finds this one.
 fn few_attempts(is_fixed: bool) -> Simulation {
-    let simulation = Simulation::new(move |sim| {
+    let simulation = simulation_of(move |sim| {
         sim.host("db", echo);
         sim.client("app", async move {
             for attempt in 0..3 {
@@ -81,7 +82,7 @@ fn few_attempts(is_fixed: bool) -> Simulation {
 
 /// A job ends at the instant of a timer, and the program relies on the timer's task being first.
 fn job_or_timer(is_fixed: bool) -> Simulation {
-    let simulation = Simulation::new(move |sim| {
+    let simulation = simulation_of(move |sim| {
         sim.client("app", async move {
             let (events, order) = mpsc::channel();
             let ticks = events.clone();
@@ -111,7 +112,7 @@ fn listed_order(is_fixed: bool) -> Simulation {
         let first = fs::read_dir(folder("app")).unwrap().next().unwrap().unwrap();
         assert!(is_fixed || first.file_name() == "1", "out of order");
     };
-    Simulation::new(move |sim| sim.blocking_client("app", main)).deviations(0)
+    simulation_of(move |sim| sim.blocking_client("app", main)).deviations(0)
 }
 
 /// The deviation is at a read that follows a listing.
@@ -132,12 +133,12 @@ fn shared_position(is_fixed: bool) -> Simulation {
             read(0);
         });
     };
-    Simulation::new(move |sim| sim.blocking_client("app", main)).deviations(1)
+    simulation_of(move |sim| sim.blocking_client("app", main)).deviations(1)
 }
 
 /// A record takes two writes of several pages each, and recovery trusts the log.
 fn split_record(is_fixed: bool) -> Simulation {
-    let simulation = Simulation::new(move |sim| {
+    let simulation = simulation_of(move |sim| {
         sim.blocking_host("db", move || {
             let mut log = File::options().create(true).append(true).open(folder("db").join("log")).unwrap();
             assert!(is_fixed || log.metadata().unwrap().len().is_multiple_of(12_000), "half of a record");
@@ -150,7 +151,7 @@ fn split_record(is_fixed: bool) -> Simulation {
 
 /// The server `writer` stores a byte in the folder of `db`, after it has called `prepare` with the file.
 fn stored_byte(writer: &'static str, prepare: fn(&File), is_fixed: bool) -> Simulation {
-    let simulation = Simulation::new(move |sim| {
+    let simulation = simulation_of(move |sim| {
         let path = folder("db").join("data");
         fs::write(&path, [0]).unwrap();
         let (confirm, confirmed) = mpsc::channel();

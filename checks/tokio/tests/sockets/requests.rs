@@ -1,7 +1,7 @@
-//! A fault that a check asks for strikes in some run, or the check stops and says why.
+//! A fault that a check asks for strikes in some run, or the check has a gap.
 
 use crate::programs::{SECOND, call_once, echo, pause, serve};
-use crate::{alone, assert_stops, caveats};
+use crate::{alone, assert_gap, caveats, outcome, simulation_of};
 use quorate_tokio::{Setup, Simulation, cut_power, folder};
 use std::fs::{self, File};
 use std::io::Write;
@@ -36,75 +36,55 @@ fn service(sim: &mut Setup, directory: PathBuf, syncs: bool, outage: fn()) {
     });
 }
 
-fn in_a_tempdir(outage: fn()) -> Simulation {
-    Simulation::new(move |sim| service(sim, tempfile::tempdir().unwrap().keep(), false, outage)).deviations(1)
-}
-
 #[test]
-fn a_store_in_a_temporary_folder_stops_the_check_unless_it_is_scratch() {
-    let named = "store in a temporary folder (written by db)";
-    for simulation in [in_a_tempdir(|| ()).power_cuts(1), in_a_tempdir(|| cut_power("db"))] {
-        let why = assert_stops(simulation.clone(), named);
-        assert!(why.contains(r#"`.scratch_files("db")`"#), "{why}");
-        assert_stops(simulation.clone().scratch_files("app"), named);
-        assert!(caveats(simulation.scratch_files("db")).contains(named));
-    }
-    assert!(caveats(in_a_tempdir(|| ()).faults(1)).contains(named));
-    assert!(!caveats(in_a_tempdir(|| ()).kills(1)).contains(named));
-}
-
-#[test]
-fn the_same_store_in_its_servers_folder_is_judged() {
-    let simulation =
-        |syncs| Simulation::new(move |sim| service(sim, folder("db"), syncs, || ())).deviations(1);
+fn a_store_in_its_servers_folder_is_judged() {
+    let simulation = |syncs| simulation_of(move |sim| service(sim, folder("db"), syncs, || ())).deviations(1);
     simulation(false).power_cuts(1).fails_with("a lost write").check();
 
     let caveats = caveats(simulation(true).power_cuts(1));
-    assert!(!caveats.contains("no power cut reaches"), "{caveats}");
-    assert!(caveats.contains("only some of the new names in a folder"), "{caveats}");
+    assert!(!caveats.contains("the loss of"), "{caveats}");
 }
 
 #[test]
-fn a_store_inside_a_client_stops_the_check() {
+fn a_store_inside_a_client_is_a_gap() {
     let write = |host: &'static str| async move { fs::write(folder(host).join("store"), [7]).unwrap() };
-    let why =
-        assert_stops(alone(move || write("app")).deviations(1).power_cuts(1), "store in the folder of app");
-    assert!(why.contains("`.power_cuts(1)` strikes in no run: it needs a running server"), "{why}");
-    assert!(why.contains("only clients, which never crash, or its servers have already ended"), "{why}");
+    let without_server = alone(move || write("app")).deviations(1).power_cuts(1);
+    assert_gap(without_server.clone(), "files of app", "store in the folder of app");
+    assert_gap(without_server, "power_cuts", "it needs a running server");
 
     for host in ["app", "db"] {
-        let simulation = Simulation::new(move |sim| {
+        let simulation = simulation_of(move |sim| {
             sim.host("db", echo);
             sim.client("app", write(host));
         });
-        assert_stops(simulation.power_cuts(1), &format!("store in the folder of {host} (written by app)"));
+        let simulation = simulation.deviations(1).power_cuts(1);
+        let named = format!("store in the folder of {host} (written by app)");
+        assert_gap(simulation.clone().scratch_files("db"), "files of app", &named);
+        assert!(caveats(simulation.scratch_files("app")).contains(&named));
     }
 }
 
 #[test]
 fn a_cut_of_another_server_does_not_reach_the_store() {
-    let simulation = Simulation::new(|sim| {
+    let simulation = simulation_of(|sim| {
         sim.host("other", echo);
         service(sim, folder("db"), false, || cut_power("other"));
     });
-    assert_stops(simulation.deviations(0), "store in the folder of db (written by db)");
+    assert_gap(simulation.deviations(0), "files of db", "store in the folder of db (written by db)");
 }
 
 #[test]
 fn beside_a_file_that_a_cut_reaches_the_verdict_names_the_others() {
-    let simulation = Simulation::new(|sim| {
+    let simulation = simulation_of(|sim| {
         service(sim, folder("db"), true, || fs::write(folder("app").join("report"), "").unwrap());
     });
     let caveats = caveats(simulation.deviations(1).power_cuts(1));
-    assert!(
-        caveats.contains("no power cut reaches: report in the folder of app (written by app)"),
-        "{caveats}"
-    );
+    assert!(caveats.contains("the loss of report in the folder of app (written by app)"), "{caveats}");
 }
 
 /// A server that fails at its third start.
 fn fragile() -> Simulation {
-    Simulation::new(|sim| {
+    simulation_of(|sim| {
         let mut starts = 0;
         sim.host("db", move || {
             starts += 1;
@@ -116,10 +96,22 @@ fn fragile() -> Simulation {
 }
 
 #[test]
-fn a_budget_beyond_the_bound_is_refused() {
-    assert_stops(fragile().deviations(1).kills(2), "`.kills(2)` cannot take effect within 1 deviation");
-    assert_stops(fragile().deviations(1).faults(2), "`.faults(2)` cannot take effect within 1 deviation");
-    assert_stops(fragile().deviations(0).kills(1), "`.kills(1)` cannot take effect within 0 deviations");
+fn a_budget_beyond_the_bound_is_a_gap() {
+    assert_gap(
+        fragile().deviations(1).kills(2),
+        "kills",
+        "`.kills(2)` cannot take effect within 1 deviation",
+    );
+    assert_gap(
+        fragile().deviations(1).faults(2),
+        "faults",
+        "`.faults(2)` cannot take effect within 1 deviation",
+    );
+    assert_gap(
+        fragile().deviations(0).kills(1),
+        "kills",
+        "`.kills(1)` cannot take effect within 0 deviations",
+    );
     fragile().deviations(2).kills(2).fails_with("a third start").check();
     fragile().deviations(1).kills(1).check();
 }
@@ -150,11 +142,12 @@ fn each_fault_that_cannot_strike_is_named() {
     ];
     for (method, allow) in faults {
         let why = format!("`.{method}(1)` strikes in no run");
-        assert_stops(allow(alone(|| pause(SECOND)).deviations(1), 1), &why);
-        assert_stops(allow(alone(|| pause(SECOND)).random_runs(0..2), 1), &why);
+        assert_gap(allow(alone(|| pause(SECOND)).deviations(1), 1), method, &why);
+        assert_gap(allow(alone(|| pause(SECOND)).random_runs(0..2), 1), method, &why);
+        allow(alone(|| pause(SECOND)).deviations(1), 1).waive(method, "there is only a client").check();
         allow(alone(|| pause(SECOND)), 0).check();
     }
-    assert_stops(alone(|| async {}).deviations(1).pauses(1), "`.pauses(1)` strikes in no run");
+    assert_gap(alone(|| async {}).deviations(1).pauses(1), "pauses", "`.pauses(1)` strikes in no run");
 }
 
 #[test]
@@ -162,13 +155,24 @@ fn one_kind_is_enough_for_faults_and_the_verdict_names_the_others() {
     let caveats = caveats(fragile().deviations(1).faults(1));
     let unused = "resets, lost datagrams, duplicated datagrams, partitions (allowed, but in no run)";
     assert!(caveats.contains(unused), "{caveats}");
-    assert_stops(fragile().deviations(1).faults(1).losses(1), "`.losses(1)` strikes in no run");
+    assert_gap(fragile().deviations(1).faults(1).losses(1), "losses", "`.losses(1)` strikes in no run");
+}
+
+#[test]
+fn the_method_of_one_kind_overrides_faults_in_either_order() {
+    let runs = |simulation: Simulation| outcome(simulation.deviations(1)).results[0].triggers;
+    assert_eq!(runs(fragile().kills(0).faults(1)), runs(fragile().faults(1).kills(0)));
+    assert!(runs(fragile().kills(0).faults(1)) < runs(fragile().faults(1)));
+
+    for simulation in [fragile().kills(2).faults(0), fragile().faults(0).kills(2)] {
+        simulation.fails_with("a third start").check();
+    }
 }
 
 #[test]
 fn a_fault_that_never_strikes_hides_no_counterexample_and_stops_no_replay() {
     let simulation = |is_fixed: bool| {
-        let simulation = Simulation::new(move |sim| {
+        let simulation = simulation_of(move |sim| {
             sim.host("db", echo);
             sim.client("app", async move {
                 if is_fixed {
@@ -182,5 +186,5 @@ fn a_fault_that_never_strikes_hides_no_counterexample_and_stops_no_replay() {
     };
     let trace = simulation(false).fails_with("a timeout").check().results.remove(0).trace.unwrap();
     simulation(true).replay(trace);
-    assert_stops(simulation(true), "strikes in no run");
+    assert_gap(simulation(true), "losses", "strikes in no run");
 }

@@ -2,7 +2,7 @@
 
 use crate::programs::SECOND;
 use crate::threads::blocking;
-use crate::{Seen, alone, caveats, outcome};
+use crate::{Seen, alone, caveats, outcome, simulation_of};
 use quorate::judge::{Conclusion, Judgement};
 use quorate::trace::Trace;
 use quorate_tokio::Simulation;
@@ -27,7 +27,7 @@ async fn worker(is_fixed: bool) {
 
 #[test]
 fn the_verdict_says_that_no_select_of_an_own_runtime_was_varied() {
-    const CAVEAT: &str = "in the own runtime of app, where the search has varied no `select!`";
+    const CAVEAT: &str = "in the own runtime of app";
     let passing = (0..16).map(|seed| outcome(blocking(|| worker(false)).deviations(2).seed(seed)));
     let passing = Vec::from_iter(passing.filter(|outcome| outcome.results[0].judgement == Judgement::Met));
     assert!(!passing.is_empty());
@@ -92,10 +92,10 @@ fn shards(count: u8) -> Simulation {
 #[test]
 fn random_runs_try_other_seeds_of_the_program() {
     shards(17).fails_with("no such shard").check();
-    assert!(!caveats(shards(16)).contains("other random numbers"));
+    shards(16).check();
 
-    assert!(caveats(shards(17).seed(0)).contains("other random numbers of the program (`seed` fixes them)"));
-    assert!(caveats(shards(17).random_runs(0..0)).contains("other random numbers of the program"));
+    shards(17).seed(0).check();
+    shards(17).random_runs(0..0).check();
     shards(16).max_runs(201).check();
 }
 
@@ -103,7 +103,7 @@ fn random_runs_try_other_seeds_of_the_program() {
 fn another_seed_applies_to_the_setup_too() {
     let seen = Seen::default();
     let numbers = seen.clone();
-    let simulation = Simulation::new(move |sim| {
+    let simulation = simulation_of(move |sim| {
         numbers.add(fastrand::u64(..));
         sim.client("app", async {});
     });

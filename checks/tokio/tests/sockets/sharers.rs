@@ -2,8 +2,8 @@
 
 use crate::maps::Map;
 use crate::programs::SECOND;
-use crate::results;
-use quorate_tokio::{Setup, Simulation, cut_power, folder, reached, restart};
+use crate::{results, simulation_of};
+use quorate_tokio::{Setup, cut_power, folder, reached, restart};
 use std::fs::{self, File};
 use std::thread::{park, sleep};
 
@@ -24,7 +24,7 @@ fn write_and_read_back() {
 
 #[test]
 fn a_living_server_keeps_its_writes() {
-    let simulation = Simulation::new(|sim| {
+    let simulation = simulation_of(|sim| {
         add_owner(sim);
         sim.blocking_host("b", || {
             write_and_read_back();
@@ -53,7 +53,7 @@ fn a_client_keeps_its_writes() {
     };
 
     for client in [write_and_read_back, through_a_map, removal] {
-        let simulation = Simulation::new(move |sim| {
+        let simulation = simulation_of(move |sim| {
             fs::write(folder("a").join("old"), "").unwrap();
             add_owner(sim);
             sim.blocking_client("app", client);
@@ -64,7 +64,7 @@ fn a_client_keeps_its_writes() {
 
 #[test]
 fn a_clients_writes_save_nothing_of_the_server() {
-    let simulation = Simulation::new(|sim| {
+    let simulation = simulation_of(|sim| {
         add_owner(sim);
         sim.blocking_client("app", || {
             fs::write(folder("a").join("mine"), "mine").unwrap();
@@ -114,7 +114,7 @@ fn a_writer_stops_and_restarts_with_the_owner_and_a_reader_runs_on() {
 
 #[test]
 fn a_server_that_has_stopped_with_another_can_still_lose_its_own_files() {
-    let simulation = Simulation::new(|sim| {
+    let simulation = simulation_of(|sim| {
         add_owner(sim);
         sim.blocking_host("b", || {
             fs::write(folder("a").join("data"), "").and(fs::write(folder("b").join("data"), "")).unwrap();

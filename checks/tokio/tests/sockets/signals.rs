@@ -2,10 +2,10 @@
 
 #![allow(unsafe_code, reason = "provokes signals")]
 
-use crate::alone;
 use crate::checking::IS_CHILD;
 use crate::maps::Map;
 use crate::programs::{SECOND, pause};
+use crate::{alone, simulation_of};
 use quorate::trace::Trace;
 use quorate_tokio::{Simulation, folder};
 use std::fs::{self, File};
@@ -15,7 +15,7 @@ use std::process::Command;
 
 /// A server that trusts a marker to say that its table has a page. It passes that page to `read`.
 fn server(syncs: bool, read: fn(&[u8])) -> Simulation {
-    let simulation = Simulation::new(move |sim| {
+    let simulation = simulation_of(move |sim| {
         let [table, marker] = ["table", "marker"].map(|name| folder("db").join(name));
         fs::write(&table, "").unwrap();
         sim.blocking_host("db", move || {
@@ -68,7 +68,7 @@ fn so_do_other_fatal_signals_on_any_thread() {
         alone(move || async move { _ = unsafe { libc::raise(signal) } }).fails_with(name).check();
     }
 
-    let at_end = Simulation::new(|sim| {
+    let at_end = simulation_of(|sim| {
         sim.client("app", async {});
         sim.at_end(touch_a_forbidden_page);
     });

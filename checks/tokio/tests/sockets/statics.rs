@@ -1,7 +1,7 @@
 //! Global state outlives runs and crashes, and the program is not blamed for that.
 
 use crate::programs::{SECOND, call_once, echo, pause, serve};
-use crate::{Seen, alone, assert_stops, caveats, in_a_new_process, results};
+use crate::{Seen, alone, assert_gap, assert_stops, caveats, in_a_new_process, results, simulation_of};
 use quorate_tokio::{Setup, Simulation, cut_power, folder, kill, restart};
 use rustix::fs::{FlockOperation, fcntl_lock};
 use rustix::process::{Resource, Rlimit, setrlimit};
@@ -18,7 +18,7 @@ use std::thread;
 fn a_crash_stops_the_check_unless_shared_statics_are_waived() {
     static VALUE: AtomicU8 = AtomicU8::new(0);
     let simulation = |is_static: bool| {
-        let simulation = Simulation::new(move |sim| {
+        let simulation = simulation_of(move |sim| {
             VALUE.store(0, SeqCst);
             sim.host("db", move || {
                 let own = AtomicU8::new(0);
@@ -36,12 +36,12 @@ fn a_crash_stops_the_check_unless_shared_statics_are_waived() {
         simulation.deviations(1).kills(1)
     };
     simulation(false).fails_with("a lost value").check();
-    let why = assert_stops(simulation(true), "its statics survive");
+    let advice = assert_gap(simulation(true), "statics", "its statics survive").advice.concat();
     let remedies =
-        ["`intercept_io!(unsafe fresh_statics)`", "`.allow_shared_statics()`"].map(|text| why.find(text));
-    assert!(remedies[0].is_some() && remedies[0] < remedies[1], "{why}");
+        ["`intercept_io!(unsafe fresh_statics)`", "`.waive(\"statics\""].map(|text| advice.find(text));
+    assert!(remedies[0].is_some() && remedies[0] < remedies[1], "{advice}");
 
-    assert_stops(simulation(true).kills(0).power_cuts(1), "its statics survive");
+    assert_gap(simulation(true).kills(0).power_cuts(1), "statics", "its statics survive");
     assert!(caveats(simulation(true).allow_shared_statics()).contains("survive a simulated crash"));
     simulation(true).kills(0).check();
 }
@@ -49,7 +49,7 @@ fn a_crash_stops_the_check_unless_shared_statics_are_waived() {
 #[test]
 fn so_does_a_crash_that_a_client_or_a_disk_error_causes_but_no_mere_exit() {
     let simulation = |on_error: fn(), deed: fn()| {
-        let simulation = Simulation::new(move |sim| {
+        let simulation = simulation_of(move |sim| {
             sim.blocking_host("db", move || {
                 fs::write(folder("db").join("log"), "x").unwrap_or_else(|_| on_error());
                 thread::sleep(SECOND);
@@ -62,10 +62,11 @@ fn so_does_a_crash_that_a_client_or_a_disk_error_causes_but_no_mere_exit() {
         });
         simulation.deviations(1)
     };
-    assert_stops(simulation(|| (), || kill("db")), "its statics survive");
-    assert_stops(simulation(|| (), || cut_power("db")), "its statics survive");
-    assert_stops(
+    assert_gap(simulation(|| (), || kill("db")), "statics", "its statics survive");
+    assert_gap(simulation(|| (), || cut_power("db")), "statics", "its statics survive");
+    assert_gap(
         simulation(|| panic!("cannot write"), || ()).disk_errors(1).fail_stop(),
+        "statics",
         "its statics survive",
     );
     simulation(|| (), || ()).check();
@@ -87,7 +88,7 @@ fn bystanders(log: impl FnOnce()) -> Vec<u8> {
 
 /// A server that gives a file to `install` at each start. It keeps one of the same name, and another.
 fn logging_server(install: fn(File)) -> Simulation {
-    let simulation = Simulation::new(move |sim| {
+    let simulation = simulation_of(move |sim| {
         sim.blocking_host("db", move || {
             let open = |name: &str| File::create(folder("db").join(name)).unwrap();
             install(open("messages"));
@@ -204,13 +205,13 @@ fn no_crash_stops_a_thread_that_holds_a_static_lock_of_c_code() {
     };
 
     assert_eq!(results(|it| it.kills(1).allow_shared_statics(), program), ["0", "2"]);
-    let simulation = Simulation::new(move |sim| program(sim, Seen::default())).deviations(0);
+    let simulation = simulation_of(move |sim| program(sim, Seen::default())).deviations(0);
     assert!(caveats(simulation).contains("while C code holds a static lock"));
 }
 
 #[test]
 fn fastrand_repeats_its_numbers_in_every_thread() {
-    let simulation = Simulation::new(|sim| {
+    let simulation = simulation_of(|sim| {
         sim.host("db", echo);
         sim.client("app", async {
             call_once(fastrand::u8(..)).await.unwrap();
@@ -223,7 +224,7 @@ fn fastrand_repeats_its_numbers_in_every_thread() {
 #[test]
 fn nondeterminism_is_reported_with_its_place() {
     static COUNTER: AtomicU8 = AtomicU8::new(0);
-    let simulation = Simulation::new(|sim| {
+    let simulation = simulation_of(|sim| {
         sim.host("db", echo);
         sim.client("app", async { drop(call_once(COUNTER.fetch_add(1, SeqCst)).await) });
     });
@@ -235,7 +236,7 @@ fn nondeterminism_is_reported_with_its_place() {
 #[test]
 fn a_lock_that_a_crashed_thread_holds_is_not_blamed_on_the_program() {
     let simulation = |is_shared: bool| {
-        let simulation = Simulation::new(move |sim| {
+        let simulation = simulation_of(move |sim| {
             let shared = Arc::new(Mutex::new(()));
             sim.blocking_host("db", move || {
                 let lock = if is_shared { Arc::clone(&shared) } else { Arc::default() };
@@ -258,7 +259,7 @@ fn a_lock_that_a_crashed_thread_holds_is_not_blamed_on_the_program() {
 fn a_lock_that_other_tests_contend_for_does_not_change_a_run() {
     static LOCK: Mutex<u64> = Mutex::new(0);
     let is_over = AtomicBool::new(false);
-    let simulation = Simulation::new(|sim| {
+    let simulation = simulation_of(|sim| {
         sim.host("db", echo);
         for name in ["first", "second"] {
             sim.blocking_client(name, || {

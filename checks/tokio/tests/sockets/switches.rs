@@ -1,6 +1,7 @@
 //! Races that need a switch of threads at a read, or another order of wakes.
 
 use crate::programs::SECOND;
+use crate::simulation_of;
 use quorate_tokio::{Simulation, folder};
 use std::fs::{self, File};
 use std::io::{Read, Seek, SeekFrom, Write};
@@ -10,7 +11,7 @@ use std::thread;
 
 /// Two threads wait on one `Condvar`, each for its own number. Thread 2 begins to wait first.
 pub(crate) fn two_kinds_of_waiter(wanted: u32, is_fixed: bool) -> Simulation {
-    Simulation::new(move |sim| {
+    simulation_of(move |sim| {
         sim.blocking_client("app", move || {
             let turn = Mutex::new(0);
             let changed = Condvar::new();
@@ -50,7 +51,7 @@ fn the_longest_waiter_is_woken_first_and_another_is_a_deviation() {
 
 /// Two threads do `work` on one open file, which holds the bytes 0 and 1. Each is given its index.
 fn on_one_file(work: fn(&File, u8)) -> Simulation {
-    let simulation = Simulation::new(move |sim| {
+    let simulation = simulation_of(move |sim| {
         let path = folder("app").join("data");
         fs::write(&path, [0, 1]).unwrap();
         sim.blocking_client("app", move || {

@@ -1,7 +1,7 @@
 //! Programs that start threads, block, and build runtimes of their own.
 
 use crate::programs::{SECOND, call_once, echo, pause};
-use crate::{Seen, alone, assert_stops, results};
+use crate::{Seen, alone, assert_stops, results, simulation_of};
 use quorate_tokio::{Setup, Simulation, folder};
 use std::cell::RefCell;
 use std::fs::{self, File};
@@ -16,7 +16,7 @@ use tokio::sync::oneshot;
 use tokio::task::{block_in_place, spawn_blocking};
 
 pub(crate) fn blocking(main: fn()) -> Simulation {
-    Simulation::new(move |sim| sim.blocking_client("app", main)).deviations(0)
+    simulation_of(move |sim| sim.blocking_client("app", main)).deviations(0)
 }
 
 fn call(request: u8) -> io::Result<u8> {
@@ -69,7 +69,7 @@ pub(crate) fn logging_service(sim: &mut Setup, syncs: bool) {
 
 #[test]
 fn a_whole_tokio_main_shows_the_missing_sync_of_its_writer_thread() {
-    let simulation = |syncs| Simulation::new(move |sim| logging_service(sim, syncs)).deviations(1);
+    let simulation = |syncs| simulation_of(move |sim| logging_service(sim, syncs)).deviations(1);
     simulation(false).power_cuts(1).fails_with("a lost write").check();
     simulation(true).power_cuts(1).allow_shared_statics().random_runs(0..20).check();
 }
@@ -78,7 +78,7 @@ fn a_whole_tokio_main_shows_the_missing_sync_of_its_writer_thread() {
 fn a_seed_gives_the_same_run_a_hundred_times() {
     let transcripts = Seen::default();
     let seen = transcripts.clone();
-    let simulation = Simulation::new(move |sim| {
+    let simulation = simulation_of(move |sim| {
         fs::write(folder("db").join("log"), "").unwrap();
         sim.blocking_host("db", || service(true));
         let seen = seen.clone();
@@ -106,7 +106,7 @@ fn a_seed_gives_the_same_run_a_hundred_times() {
 
 /// A thread for each connection increments a count in a file.
 pub(crate) fn racing_counter(is_fixed: bool) -> Simulation {
-    let simulation = Simulation::new(move |sim| {
+    let simulation = simulation_of(move |sim| {
         let file = folder("db").join("count");
         fs::write(&file, [0]).unwrap();
         sim.blocking_host("db", move || {
@@ -202,7 +202,7 @@ fn waits_time_out_in_virtual_time() {
 
 #[test]
 fn a_poll_that_blocks_holds_up_only_its_own_host() {
-    let simulation = Simulation::new(|sim| {
+    let simulation = simulation_of(|sim| {
         sim.host("db", echo);
         sim.host("sleeper", || async { thread::sleep(100 * SECOND) });
         sim.client("app", async {

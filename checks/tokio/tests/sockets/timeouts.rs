@@ -1,6 +1,7 @@
 //! A timeout fires where it would on Linux, and nowhere else.
 
 use crate::programs::{SECOND, call, call_once, connect, echo, pause};
+use crate::simulation_of;
 use quorate_tokio::{Simulation, cut_power, partition};
 use std::io::{ErrorKind, Read, Write};
 use std::time::{Duration, Instant};
@@ -9,7 +10,7 @@ use tokio::time::timeout;
 fn against_echo<F: Future<Output = ()> + 'static>(
     client: impl Fn() -> F + Send + Sync + 'static,
 ) -> Simulation {
-    let simulation = Simulation::new(move |sim| {
+    let simulation = simulation_of(move |sim| {
         sim.host("db", echo);
         sim.client("app", client());
     });
@@ -52,7 +53,7 @@ fn a_loop_that_polls_or_retries_still_reaches_a_timer() {
     });
     polling.check();
 
-    let retrying = Simulation::new(|sim| {
+    let retrying = simulation_of(|sim| {
         sim.host("db", || async {
             pause(SECOND).await;
             echo().await;
@@ -67,7 +68,7 @@ fn a_loop_that_polls_or_retries_still_reaches_a_timer() {
 fn a_connection_to_a_machine_that_is_down_times_out_and_the_client_fails_over() {
     let outages: [fn(); 2] = [|| cut_power("primary"), || partition("app", "primary")];
     for (outage, is_blocking) in outages.into_iter().flat_map(|outage| [(outage, false), (outage, true)]) {
-        let simulation = Simulation::new(move |sim| {
+        let simulation = simulation_of(move |sim| {
             sim.host("primary", echo);
             sim.host("db", echo);
             sim.client("app", async move {

@@ -1,7 +1,7 @@
 //! Verdicts, traces and replays.
 
 use crate::programs::{SECOND, call_once, echo, pause, stale_answer_after};
-use crate::{alone, assert_stops, outcome, results};
+use crate::{alone, assert_stops, outcome, results, simulation_of};
 use quorate::check::Check;
 use quorate::judge::Judgement;
 use quorate::trace::Trace;
@@ -12,7 +12,7 @@ use tokio::time::timeout;
 use tracing::Instrument;
 
 fn stale(is_fixed: bool) -> Simulation {
-    Simulation::new(move |sim| stale_answer_after(SECOND, sim, is_fixed)).deviations(1)
+    simulation_of(move |sim| stale_answer_after(SECOND, sim, is_fixed)).deviations(1)
 }
 
 #[test]
@@ -21,18 +21,21 @@ fn a_pass_is_bounded_and_names_what_was_not_tried() {
     assert_eq!(outcome.results[0].conclusion.word(), "bounded");
     assert_eq!(outcome.results[0].deviations(), Some(1));
 
-    let caveats = Vec::from_iter(outcome.caveats()).join("\n");
-    let tasks = if cfg!(tokio_unstable) { "just before `lock()`" } else { "--cfg tokio_unstable" };
-    for part in ["more than 1 deviation", "kills, power cuts", tasks, "threads switch only at"] {
-        assert!(caveats.contains(part), "{caveats}");
-    }
-    for part in ["no signal is sent", "`accept` never fails", "`intercept_io!(unsafe fresh_statics)`"] {
-        assert!(caveats.contains(part), "{caveats}");
-    }
-    for part in ["one-way cuts of a link", "spurious wake-ups"] {
-        assert!(caveats.contains(part), "{caveats}");
-    }
-    assert!(!caveats.contains("partitions"), "{caveats}");
+    let caveats = outcome.caveats();
+    assert!(
+        caveats[0].starts_with("not tried: other faults, the order in which spawned tasks start"),
+        "{caveats:?}"
+    );
+    assert!(caveats.join("; ").len() < 200, "{caveats:?}");
+}
+
+#[test]
+fn a_goal_that_is_never_reached_can_be_waived() {
+    let simulation = stale(true).sometimes("never");
+    assert_eq!(outcome(simulation.clone()).exit_code(), 3);
+    assert!(
+        simulation.waive("never", "it needs a fault").check().caveats().concat().contains("waived: never")
+    );
 }
 
 #[test]
@@ -59,7 +62,7 @@ fn a_panic_counts_wherever_it_happens() {
         |sim| sim.host("db", || async { drop(tokio::task::spawn_blocking(|| panic!("planted"))) }),
     ];
     for setup in setups {
-        let simulation = Simulation::new(move |sim| {
+        let simulation = simulation_of(move |sim| {
             sim.client("app", async {});
             setup(sim);
         });
@@ -79,7 +82,7 @@ fn a_static_counter_is_reported_as_nondeterminism() {
     // The second program changes only after the search has begun.
     for runs_alike in [1, 5] {
         COUNTER.store(0, Relaxed);
-        let simulation = Simulation::new(move |sim| {
+        let simulation = simulation_of(move |sim| {
             sim.host("db", echo);
             sim.client(
                 "app",
@@ -102,7 +105,7 @@ fn the_seed_decides_the_order_of_a_hash_set() {
 
 #[test]
 fn random_runs_go_beyond_the_bound_and_are_shrunk() {
-    let simulation = Simulation::new(|sim| {
+    let simulation = simulation_of(|sim| {
         sim.host("db", echo);
         sim.client("app", async {
             for attempt in 0..3 {

@@ -120,7 +120,7 @@ fn check_with_crashes(simulation: Simulation) {
     if std::env::var("QUORATE_TIER").is_ok_and(|tier| tier != "quick") {
         simulation = simulation.deviations(1).random_runs(0..50).sometimes(RESTARTED);
     }
-    simulation.sometimes("a checkpoint").check();
+    simulation.fixed_task_order().sometimes("a checkpoint").check();
 }
 
 #[test]
@@ -213,7 +213,7 @@ fn three_replicas_are_linearizable() {
 fn three_replicas_are_linearizable_while_a_disk_is_replaced() {
     let runs = if quorate::test::tier() == Tier::Quick { 2 } else { 15 };
     let simulation = three_replicas(Some(2)).kills(2).power_cuts(2).max_delay(Duration::from_secs(2));
-    simulation.random_runs(0..runs).sometimes(REPLACED).check();
+    simulation.fixed_task_order().random_runs(0..runs).sometimes(REPLACED).check();
 }
 
 /// In virtual time, only a timer takes any time.

@@ -1,9 +1,9 @@
 //! openraft passes its searches, and defects in its storage are found.
 
+use quorate::check::{Check, Context};
 use quorate::engine::Stop;
 use quorate::explorer;
 use quorate::prelude::*;
-use quorate::check::{Check, Context};
 use quorate::trace::{Trace, replay, verify};
 use quorate::verdict::Run;
 use quorate_openraft::{Cluster, Defect, cluster, one_election};

@@ -71,3 +71,34 @@ fn acidjson_never_opens_after_a_real_kill_in_its_first_open() {
     assert!(!opens(&folder.path().join("data")));
     assert!(opens(&folder.path().join("new")));
 }
+
+fn append_to_walcraft(path: &Path) {
+    let log = walcraft::Wal::new(path.to_str().unwrap(), None).unwrap();
+    log.append(b"entry").unwrap();
+    log.flush().unwrap();
+}
+
+#[test]
+fn walcraft_never_opens_after_a_kill_while_it_rewrites_its_metadata() {
+    simulation(append_to_walcraft, append_to_walcraft)
+        .kills(1)
+        .fails_with("Failed to deserialize metadata")
+        .check();
+}
+
+#[test]
+fn walcraft_never_opens_after_a_real_kill() {
+    let folder = after_a_real_kill(Signal::XFSZ, |path| {
+        let log = walcraft::Wal::new(path.to_str().unwrap(), None).unwrap();
+        log.append(b"entry").unwrap();
+        log.flush().unwrap();
+
+        limit(Resource::Fsize, 0);
+        log.flush().unwrap();
+    });
+    let path = folder.path().join("data");
+    assert_eq!(std::fs::read(path.join("meta.toml")).unwrap(), b"");
+    for _ in 0..2 {
+        assert!(walcraft::Wal::new(path.to_str().unwrap(), None).is_err());
+    }
+}

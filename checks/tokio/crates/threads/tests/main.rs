@@ -4,6 +4,7 @@ mod actix;
 mod first_open;
 mod growth;
 mod interrupted;
+mod listings;
 mod lock_files;
 mod mapped;
 mod power_cuts;

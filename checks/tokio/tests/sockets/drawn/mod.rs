@@ -6,8 +6,8 @@
 mod client;
 mod server;
 
-use crate::HAS_FRESH_STATICS;
 use crate::programs::SECOND;
+use crate::{HAS_FRESH_STATICS, simulation_of};
 use client::{Client, Ledger};
 use fastrand::Rng;
 use quorate::check::{Check, Context};
@@ -49,7 +49,7 @@ impl Program {
     fn simulation(&self, transcript: Arc<Mutex<Vec<String>>>) -> Simulation {
         let program = self.clone();
         let statics = Vec::from_iter(self.servers.iter().map(|_| Statics::for_a_check()));
-        let simulation = Simulation::new(move |sim| {
+        let simulation = simulation_of(move |sim| {
             for (server, statics) in program.servers.iter().zip(statics.iter().copied()) {
                 server.add_to(sim, statics);
             }
@@ -89,7 +89,8 @@ impl Program {
         // `QUORATE_SEED` names the first program of a batch, and must not change the runs of the others.
         let context = Context { traces: None, seeds: Some(self.seeds()), ..Context::default() };
         let check = Check::from(self.simulation(Arc::clone(&transcript)));
-        let result = check.run(&context, "test").results.remove(0);
+        let outcome = check.run(&context, "test");
+        let result = &outcome.results[0];
 
         let matters =
             |server: &Server| !matches!(server.global, Global::None | Global::Metric | Global::Logger);
@@ -102,12 +103,12 @@ impl Program {
             return None;
         }
 
-        // Only a check in which no run fails stops for that. Some programs never send a request.
-        let is_unused = |why: &str| why.split(". Also, ").all(|part| part.contains("strikes in no run"));
-        let has_unused_fault = matches!(&result.conclusion, Conclusion::Unsound { why } if is_unused(why));
+        // Some programs never send a request, so a fault may have no chance.
+        let is_about_faults =
+            outcome.gaps().all(|gap| ["faults", "pauses", "disk_errors"].contains(&gap.name()));
         assert!(
-            result.judgement == Judgement::Met || has_unused_fault,
-            "QUORATE_SEED={}: {self:?}\n{result:?}",
+            result.judgement == Judgement::Met && is_about_faults,
+            "QUORATE_SEED={}: {self:?}\n{outcome:?}",
             self.seed
         );
         Some(transcript.lock().unwrap().clone())

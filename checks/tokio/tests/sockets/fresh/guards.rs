@@ -3,10 +3,10 @@
 #![allow(unsafe_code, reason = "defines an allocator, and names a thread")]
 
 use crate::programs::SECOND;
-use crate::{alone, assert_stops, in_a_new_process};
+use crate::{alone, assert_stops, in_a_new_process, simulation_of};
 use quorate::explorer::{Server, Start};
 use quorate::registry::Registry;
-use quorate_tokio::{Setup, Simulation};
+use quorate_tokio::Setup;
 use std::alloc::{GlobalAlloc, Layout, System};
 use std::env::{current_exe, var_os};
 use std::ffi::CStr;
@@ -147,7 +147,7 @@ fn the_threads_that_quorate_starts_between_runs_end_before_the_next() {
     // The first check of a process also tests the simulation, in runs that keep the name.
     alone(|| async {}).check();
     name_this_thread(c"checker");
-    Simulation::new(program).deviations(0).random_runs(0..20).check();
+    simulation_of(program).deviations(0).random_runs(0..20).check();
 }
 
 #[test]

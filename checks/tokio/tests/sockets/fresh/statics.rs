@@ -1,7 +1,7 @@
 //! A crash loses what a host has in its statics, and no other host sees it.
 
 use crate::programs::{SECOND, call, call_once, pause, serve};
-use crate::{Seen, alone, caveats, results};
+use crate::{Seen, alone, caveats, results, simulation_of};
 use quorate_tokio::{Setup, Simulation, address, folder, reached};
 use std::fs::{self, File};
 use std::io::Write;
@@ -34,7 +34,7 @@ fn insert(row: u8) -> u8 {
 /// The defect must be found, and its correction must pass.
 #[track_caller]
 fn assert_found(program: fn(&mut Setup, bool), kills: u8, symptom: &str) {
-    let simulation = |is_fixed| Simulation::new(move |sim| program(sim, is_fixed)).deviations(1).kills(kills);
+    let simulation = |is_fixed| simulation_of(move |sim| program(sim, is_fixed)).deviations(1).kills(kills);
     simulation(false).fails_with(symptom).check();
     simulation(true).random_runs(0..20).check();
 }
@@ -108,12 +108,12 @@ fn a_leader_that_never_replicates_is_found() {
 fn the_test_keeps_its_own_statics_and_shares_them_with_no_host() {
     static OWN: AtomicU8 = AtomicU8::new(3);
     OWN.store(9, SeqCst);
-    let simulation = Simulation::new(|sim| {
+    let simulation = simulation_of(|sim| {
         assert_eq!(OWN.load(SeqCst), 9);
         sim.client("app", async { assert_eq!(OWN.swap(4, SeqCst), 3) });
         sim.at_end(|| assert_eq!(OWN.load(SeqCst), 9));
     });
-    assert!(caveats(simulation).contains("the statics of C libraries"));
+    simulation.check();
     assert_eq!(OWN.load(SeqCst), 9);
 }
 
@@ -147,7 +147,7 @@ fn each_host_sees_what_a_constructor_has_registered() {
 
 /// Two servers run `main`, and must return from it even after a kill.
 fn on_two_hosts(main: fn(&str)) -> Simulation {
-    let simulation = Simulation::new(move |sim| {
+    let simulation = simulation_of(move |sim| {
         for host in ["a", "b"] {
             sim.blocking_host(host, move || {
                 main(host);
@@ -265,7 +265,7 @@ fn the_last_destructor_of_a_thread_finds_the_statics_of_its_process() {
 
 #[test]
 fn a_counterexample_has_the_logs_of_every_host() {
-    let simulation = Simulation::new(|sim| {
+    let simulation = simulation_of(|sim| {
         for name in ["a", "b"] {
             sim.client(name, async move { tracing::info!("{name} counts {}", COUNT.fetch_add(1, SeqCst)) });
         }

@@ -111,7 +111,7 @@ fn of_two_exports_to_one_path_one_fails() {
             assert_eq!(one.and(other).unwrap_err().kind(), ErrorKind::Invalid);
         });
     });
-    simulation.deviations(1).max_delay(Duration::from_millis(1)).check();
+    simulation.fixed_task_order().deviations(1).max_delay(Duration::from_millis(1)).check();
 }
 
 fn joining() -> ReplicaBuilder<Store> {

@@ -1,13 +1,15 @@
 //! Replaces the times of files and the order of listings, which would be those of the real machine.
 
-use crate::simulation::linux::current::{is_simulated, try_kernel};
-use crate::simulation::linux::kernel::{Kernel, Times};
+use super::{Reply, from_c};
+use crate::simulation::linux::current::{is_simulated, try_kernel, unsimulated};
+use crate::simulation::linux::kernel::{Kernel, Times, path_of};
 use libc::{c_char, c_int, dirent64};
 
 /// `fstatat`. On both architectures, the C library's structure is that of Linux.
 pub(super) unsafe fn stat_at(base: c_int, path: *const c_char, to: *mut u8, flags: c_int) -> c_int {
     // SAFETY: the contract is the same.
-    if unsafe { libc::syscall(libc::SYS_newfstatat, base, path, to, flags) } != 0 {
+    let call = || unsafe { libc::syscall(libc::SYS_newfstatat, base, path, to, flags) };
+    if unsimulated(|_| call()).unwrap_or_else(call) != 0 {
         return -1;
     }
 
@@ -59,6 +61,56 @@ pub(super) unsafe fn next_entry(stream: usize) -> Option<usize> {
         });
         *libc::__errno_location() = errno;
         entry.flatten()
+    }
+}
+
+/// `getdents64`. The position of the descriptor counts the entries that it has returned.
+pub(super) unsafe fn list(
+    kernel: &mut Kernel,
+    fd: c_int,
+    to: *mut u8,
+    size: usize,
+    real: &dyn Fn() -> Reply,
+) -> Reply {
+    // No `DIR` has this address.
+    let stream = !(fd as usize);
+    // SAFETY: the call takes no pointer.
+    let start = from_c(unsafe { libc::lseek(fd, 0, libc::SEEK_CUR) } as usize)?;
+    if start == 0 || kernel.listing_position(stream).is_none() {
+        kernel.close_listing(stream);
+        if path_of(fd).is_dir() {
+            kernel.open_listing(stream, fd, || entries_of(fd));
+        }
+    }
+    let Some(position) = kernel.listing_position(stream) else { return real() };
+    *position = start;
+
+    let mut length = 0;
+    while let Some(entry) = kernel.next_listed(stream) {
+        let record = usize::from(entry.d_reclen);
+        if length + record > size {
+            return if length == 0 { Err(libc::EINVAL) } else { Ok(length) };
+        }
+        // SAFETY: the caller passes `size` writable bytes, and no record is longer than its type.
+        unsafe {
+            to.add(length).copy_from(std::ptr::from_ref(entry).cast(), record);
+            libc::lseek(fd, entry.d_off, libc::SEEK_SET);
+        }
+        length += record;
+    }
+    Ok(length)
+}
+
+fn entries_of(fd: c_int) -> Vec<dirent64> {
+    // SAFETY: the path is a C string, and the stream is used only while it is open.
+    unsafe {
+        let directory = libc::fdopendir(libc::openat(fd, c".".as_ptr(), libc::O_RDONLY));
+        if directory.is_null() {
+            return Vec::new();
+        }
+        let entries = read_all(directory);
+        libc::closedir(directory);
+        entries
     }
 }
 

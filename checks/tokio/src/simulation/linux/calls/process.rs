@@ -3,7 +3,7 @@
 //! * A server that has ended with unsynced data can still lose power, and then starts again.
 //! * A server that exits with a status other than 0 restarts after the `downtime`. If it keeps exiting, the run fails
 //!   at the `time_limit`, or at the 1,000th exit. From the second exit on, downtime counts towards that limit, unless a
-//!   disk error has preceded the exit.
+//!   disk error has preceded the exit. `kernel/supervision.rs` has the rules for the time after the last client.
 //! * A server that executes its own program again restarts at once.
 //! * `atexit`, and a redirection of the standard streams with `dup2`, succeed and have no effect.
 //! * A `umask` or an environment variable lasts as long as the host's process. Only `env::vars` shows a variable to

@@ -8,7 +8,8 @@ use super::files::{self, at, here, is_writing_mode, may_change};
 use super::process::{self, NO_PROCESS};
 use super::sockets::{self, gather, load_optional, one, receive, store};
 use super::{
-    Reply, c_locks, done, from_c, locks, metadata, or_pretend, original, simulate, slice, threads, unmodelled,
+    Reply, c_locks, done, from_c, locks, metadata, or_pretend, original, raw, simulate, slice, threads,
+    unmodelled,
 };
 use crate::simulation::features::has_fresh_statics;
 use crate::simulation::linux::current::{is_simulated, unsimulated, wake_supervisor};
@@ -408,6 +409,7 @@ functions! { kernel, real, call;
             return entry;
         }
     }, if false => real();
+    [getdents64](fd: i32, to: *mut u8, size: usize) -> isize => metadata::list(kernel, fd, to, size, real);
     [closedir](stream: usize) -> i32 => {
         kernel.close_listing(stream);
         real()
@@ -467,48 +469,16 @@ functions! { kernel, real, call;
         if number == libc::SYS_futex {
             wakes::observe(a, b as i32);
         }
-    }, if RAW_CALLS.contains(&number) => match number {
-        // Version 0.2 of the crate `getrandom` takes this way, and rustix takes the next ones.
-        libc::SYS_getrandom => Ok(crate::system::glibc::getrandom(a as *mut u8, b, c as u32) as usize),
-        libc::SYS_eventfd2 => kernel.open_counter(a as u32, b as i32),
-        libc::SYS_renameat2 =>
-            files::rename(kernel, [at(a as i32, b as *const c_char)?, at(c as i32, d as *const c_char)?], real),
+        // SAFETY: the contract is the same.
+        if is_simulated() && let Some(result) = unsafe { raw::forward(number, [a, b, c, d, e, f]) } {
+            return result;
+        }
+    }, if raw::WITHOUT_FUNCTION.contains(&number) => match number {
         libc::SYS_statx => real().inspect(|_| metadata::correct_statx(kernel, e as *mut libc::statx)),
-        libc::SYS_openat2 | libc::SYS_timerfd_create => Err(libc::ENOSYS),
+        libc::SYS_openat2 | libc::SYS_epoll_pwait2 | libc::SYS_futex_waitv => Err(libc::ENOSYS),
         _ => unmodelled(kernel, &format!("syscall({number})"), "use the C library's function, and no io_uring"),
     };
 }
-
-/// The numbers for which `syscall` is intercepted, besides `futex`. Allocators need many others.
-const RAW_CALLS: [i64; 27] = [
-    libc::SYS_statx,
-    libc::SYS_getrandom,
-    libc::SYS_eventfd2,
-    libc::SYS_renameat2,
-    libc::SYS_openat2,
-    libc::SYS_socket,
-    libc::SYS_io_uring_setup,
-    libc::SYS_clone,
-    libc::SYS_clone3,
-    libc::SYS_openat,
-    libc::SYS_copy_file_range,
-    libc::SYS_pwritev2,
-    libc::SYS_syncfs,
-    libc::SYS_fchmodat,
-    libc::SYS_fchownat,
-    libc::SYS_timerfd_create,
-    libc::SYS_pwrite64,
-    libc::SYS_fsync,
-    libc::SYS_fdatasync,
-    libc::SYS_msync,
-    libc::SYS_sync,
-    libc::SYS_flock,
-    libc::SYS_ftruncate,
-    libc::SYS_fallocate,
-    libc::SYS_mkdirat,
-    libc::SYS_linkat,
-    libc::SYS_unlinkat,
-];
 
 /// Some functions return their error number.
 fn as_code(reply: Reply) -> Reply {

@@ -3,12 +3,15 @@
 //! The files are real. A sync of a directory saves its entries, `sectors` saves the bytes that a write replaces, and
 //! a power cut mixes those copies with the current state. `damage` describes the result, and `locks` releases those
 //! of a crashed host. `stamps` has the times of the files, and `unseen` deals with maps and with the changes of clients.
+//! `elsewhere` says whose disk has a file outside the servers' folders.
 
 mod damage;
+mod elsewhere;
 mod locks;
 mod stamps;
 mod unseen;
 
+pub(super) use elsewhere::temporary_name;
 pub(crate) use stamps::{Times, file_id};
 
 use super::sectors::{Changes, Unsynced};
@@ -46,8 +49,10 @@ pub(crate) struct Disks {
     pub(crate) stamps: Stamps,
     root: Option<PathBuf>,
     folders: BTreeMap<HostId, PathBuf>,
-    /// What each host, or the test itself, gets as its temporary folder. No power cut affects them.
+    /// What each host, or the test itself, gets as its temporary folder.
     temporary: BTreeMap<Option<HostId>, PathBuf>,
+    /// The host that has last changed each path outside the servers' folders.
+    writers: BTreeMap<PathBuf, HostId>,
     nodes: BTreeMap<Inode, Node>,
     /// The renames between two directories, of which neither has been synced since.
     moves: Vec<Move>,
@@ -136,6 +141,7 @@ impl Disks {
             root: None,
             folders: BTreeMap::new(),
             temporary: BTreeMap::new(),
+            writers: BTreeMap::new(),
             nodes: BTreeMap::new(),
             moves: Vec::new(),
             losses: BTreeMap::new(),
@@ -330,17 +336,18 @@ impl Disks {
     }
 
     pub(super) fn sync_everything(&mut self) -> io::Result<()> {
-        self.folders.clone().values().try_for_each(|folder| self.sync_tree(folder))
+        let folders = Vec::from_iter(self.folders.values().chain(self.temporary.values()).cloned());
+        folders.iter().filter(|folder| folder.is_dir()).try_for_each(|folder| self.sync_tree(folder))
     }
 
     /// What keeps its name in a power cut; parents first.
     fn survivors(&mut self, host: HostId, names: Names) -> io::Result<Vec<Survivor>> {
         let mut survivors: Vec<Survivor> = Vec::new();
-        let Some(folder) = self.folders.get(&host).filter(|folder| folder.is_dir()).cloned() else {
-            return Ok(survivors);
-        };
+        let mut pending = Vec::new();
+        for top in self.tops(host).into_iter().rev() {
+            pending.extend(self.survivor_at(&top, names)?.map(|inode| (inode, top)));
+        }
 
-        let mut pending = vec![(self.track(&folder)?.0, folder)];
         while let Some((inode, path)) = pending.pop() {
             let handle = &self.nodes[&inode].handle;
             let metadata = handle.metadata()?;
@@ -412,7 +419,7 @@ impl Disks {
         self.prepare_for_cut()?;
         let current = self.survivors(host, Names::Kept)?;
         let survivors = self.survivors(host, names)?;
-        let Some(folder) = survivors.first() else { return Ok(Vec::new()) };
+
         let mut damage = self.lost_names(&current, &survivors);
 
         for (index, (inode, changes)) in self.changed_files(&survivors)?.iter().enumerate() {
@@ -429,20 +436,28 @@ impl Disks {
             node.tear(&node.bytes, changes, kept, length)?;
         }
         if survivors != current {
-            self.rebuild(&survivors)?;
+            self.rebuild(host, &survivors)?;
         }
 
         for survivor in &survivors {
             self.track(&survivor.path)?.1.bytes.forget();
         }
-        self.sync_tree(&folder.path)?;
+        self.moves.retain(|moved| current.iter().all(|file| file.inode != moved.inode));
+        for top in self.tops(host) {
+            self.sync_with_name(&top)?;
+        }
         Ok(damage)
     }
 
-    /// Replaces a folder by one with the `survivors`, of which it is the first.
-    fn rebuild(&mut self, survivors: &[Survivor]) -> io::Result<()> {
-        let old = survivors[0].path.with_extension("old");
-        fs::rename(&survivors[0].path, &old)?;
+    /// Replaces everything on the disk of `host` by the `survivors`.
+    fn rebuild(&mut self, host: HostId, survivors: &[Survivor]) -> io::Result<()> {
+        let old = self.in_root("old")?;
+        fs::create_dir(&old)?;
+        for (index, top) in
+            self.tops(host).iter().enumerate().filter(|(_, top)| top.is_file() || top.is_dir())
+        {
+            fs::rename(top, old.join(index.to_string()))?;
+        }
         for (index, survivor) in survivors.iter().enumerate() {
             match survivors[..index].iter().find(|other| other.inode == survivor.inode) {
                 Some(other) => fs::hard_link(&other.path, &survivor.path)?,

@@ -25,7 +25,7 @@ const MAX_PROGRESS: u64 = 2_000_000;
 
 /// So does a run in which a server exits this often. Each exit leaves threads behind, and a short downtime
 /// would exhaust them before the time limit.
-const MAX_EXITS: usize = 1_000;
+pub(super) const MAX_EXITS: usize = 1_000;
 
 /// Packets and partitions are named by their index.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
@@ -76,7 +76,9 @@ pub(super) struct Agenda {
     /// Whether the last step has told a host that nobody listens.
     was_refused: bool,
     /// The end of the last delay or fault.
-    calm_since: Millis,
+    pub(super) calm_since: Millis,
+    /// The latest time at which a client had not finished.
+    pub(super) awaited_until: Millis,
 }
 
 impl Kernel {
@@ -112,7 +114,8 @@ impl Kernel {
         self.agenda.steps_without_pause += 1;
         let was_refused = std::mem::take(&mut self.agenda.was_refused);
         if self.is_busy() {
-            if !self.awaits_clients() && self.agenda.steps_without_pause > 2 * BUSY_STEPS {
+            let is_over = !self.awaits_clients() && !self.has_probation_at(self.now);
+            if is_over && self.agenda.steps_without_pause > 2 * BUSY_STEPS {
                 return None;
             }
             self.resume_one();
@@ -140,12 +143,12 @@ impl Kernel {
             }
 
             self.agenda.steps_without_pause = 0;
-            if !self.awaits_clients() {
-                self.hurry()?;
-            } else if let Some(time) = self.next_wake() {
-                self.pass_time(time)?;
-            } else {
-                return self.give_up("every task waits, and no packet or timer is pending");
+            match self.next_wake() {
+                Some(time) if self.awaits_clients() || self.has_probation_at(time) => self.pass_time(time)?,
+                None if self.awaits_clients() => {
+                    return self.give_up("every task waits, and no packet or timer is pending");
+                }
+                _ => self.hurry()?,
             }
         }
     }
@@ -236,7 +239,7 @@ impl Kernel {
         events
     }
 
-    fn living_threads(&self) -> impl Iterator<Item = &Thread> {
+    pub(super) fn living_threads(&self) -> impl Iterator<Item = &Thread> {
         self.threads.all.iter().filter(|thread| !thread.is_dead)
     }
 
@@ -359,6 +362,10 @@ impl Kernel {
         if self.next_release_among(|delay| !delay.is_self_inflicted).is_some() {
             self.agenda.calm_since = time;
         }
+        if self.awaits_clients() {
+            self.agenda.awaited_until = time;
+        }
+
         let limit = self.settings.time_limit;
         if self.awaits_clients() && time > self.agenda.calm_since + limit {
             return self.give_up(&format!("the `time_limit` of {} is over", seconds(limit)));
@@ -438,6 +445,7 @@ impl Kernel {
                 host.status = Status::Up;
                 host.restart = None;
                 host.starts += 1;
+                host.started_at = self.now;
                 self.assign_process_id(id);
                 return Work::Start(id);
             }

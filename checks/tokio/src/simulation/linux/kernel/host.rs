@@ -56,6 +56,11 @@ pub(crate) struct Host {
     pub(super) sharers: BTreeSet<HostId>,
     /// How each of its processes has ended that has asked for a restart without a disk error.
     pub(super) exits: Vec<String>,
+    /// The longest time for which one of those processes ran.
+    pub(super) longest_failure: Millis,
+    pub(super) started_at: Millis,
+    /// Whether the search has killed it or cut its power.
+    pub(super) was_crashed: bool,
     /// The id of its latest process, and whether the next one keeps it, as after `exec`.
     pub(super) process_id: i32,
     pub(super) keeps_process_id: bool,
@@ -109,6 +114,9 @@ impl Host {
             full_until: 0,
             sharers: BTreeSet::new(),
             exits: Vec::new(),
+            longest_failure: 0,
+            started_at: 0,
+            was_crashed: false,
             process_id: 0,
             keeps_process_id: false,
         }

@@ -20,6 +20,11 @@ impl Kernel {
     /// Stops the threads of `host`. The event [`Event::Die`] must follow.
     pub(super) fn doom(&mut self, host: HostId, death: Death, downtime: Option<Millis>) {
         self.hosts[host].status = Status::Dying(death, downtime);
+        // Only the search gives a crash a downtime. A stop after a disk error is no sign of a failed recovery.
+        self.hosts[host].was_crashed = match death {
+            Death::Exit => self.hosts[host].was_crashed && !self.hosts[host].process.has_disk_error,
+            _ => downtime.is_some(),
+        };
         self.stop_threads(|thread| thread.host == Some(host));
         self.journal.run.has_crash |= death != Death::Exit || self.hosts[host].process.has_disk_error;
         if let Death::PowerCut(..) = death {
@@ -93,7 +98,7 @@ impl Kernel {
         }
 
         self.journal.note(|| format!("ends with the status {status}"));
-        let downtime = (status != 0 && self.awaits_clients()).then_some(self.settings.downtime);
+        let downtime = (status != 0 && self.is_supervised(host)).then_some(self.settings.downtime);
         self.end_process(host, downtime, format!("`exit({status})`"))
     }
 
@@ -168,7 +173,7 @@ impl Kernel {
 
     fn end_process(&mut self, host: HostId, downtime: Option<Millis>, call: String) -> Errno {
         if downtime.is_some() && !self.hosts[host].process.has_disk_error {
-            self.hosts[host].exits.push(call);
+            self.count_exit(host, call);
         }
 
         // A process that ends in good order holds no lock.

@@ -3,8 +3,9 @@
 //! `net` and `disks` hold the state, which a program reaches through `descriptors` and `files`. `events` says what
 //! happens next by default, `deviations` what could happen instead, and `journal` records both. `threads` and
 //! `futexes` say what each thread waits for, `dispatch` which one runs, `sharing` where threads race for a file, and
-//! `lifecycle` how a process ends. `waiters` names those who wait when a run does not finish, and `dials` the
-//! servers that nobody reaches. `clock`, `environment`, `listings` and `process_ids` hide the real machine, and
+//! `lifecycle` how a process ends. `waiters` names those who wait when a run does not finish, `dials` the servers that
+//! nobody reaches, and `supervision` those that do not come back.
+//! `clock`, `environment`, `listings` and `process_ids` hide the real machine, and
 //! `origins` finds the program's code behind a call. `writers` says whose changes a power cut reaches.
 //!
 //! A host sees these simulated values:
@@ -42,6 +43,7 @@ mod polling;
 mod process_ids;
 mod sectors;
 mod sharing;
+mod supervision;
 mod threads;
 mod turns;
 mod waiters;
@@ -246,6 +248,7 @@ impl Kernel {
         self.journal.run.work.end = self.now;
         self.explain_refusals();
         self.list_written_files();
+        self.list_lapsed_servers();
         self.stop_all_threads();
         if self.journal.detail != Detail::Verdict {
             let is_unfinished = matches!(self.journal.run.failure, Some(Failure::Unfinished(_)));
@@ -255,6 +258,9 @@ impl Kernel {
             let mut label = match &self.journal.run.failure {
                 None => "the run ends".to_owned(),
                 Some(Failure::Panic(_)) => format!("{} panics", self.caller()),
+                Some(Failure::Unfinished(_)) if clients.is_empty() => {
+                    format!("{} exits again", self.caller())
+                }
                 Some(Failure::Unfinished(_)) if has_several_waiters => {
                     format!("{} are still not finished", clients.join(" and "))
                 }

@@ -18,6 +18,8 @@ pub(crate) struct Turns {
     /// Consecutive polls of preempted tasks, which wake themselves forever.
     pub(crate) futile_polls: usize,
     pub(super) polls: usize,
+    /// Whether the host had several tasks before one of those polls.
+    has_several_tasks: bool,
 }
 
 /// Why the supervising future interrupts a runtime.
@@ -37,6 +39,10 @@ impl Kernel {
         if !std::mem::take(&mut self.turns.is_parking) {
             self.turns.polls += 1;
             self.progress += 1;
+
+            // Without tokio's unstable hooks, only this shows that one task was ready when another had been polled.
+            self.turns.has_several_tasks |= self.hosts[host].process.task_count > 1;
+            self.journal.run.has_rival_tasks |= self.turns.has_several_tasks && self.turns.polls > 1;
         }
         if timeout == 0 || self.alive().is_err() {
             return Ok(());

@@ -1,5 +1,5 @@
-//! Follows who writes to which folder. A folder is the disk of one machine, so a power cut stops all servers that write
-//! there. A client never stops, so it keeps what it has written.
+//! Follows who writes to which folder. A server's folder is the disk of one machine, so a power cut stops all servers that
+//! write there. Any other file is on the disk of its last writer. A client never stops, so it keeps what it has written.
 //!
 //! Hosts that use the same folder are like processes on one machine:
 //!
@@ -15,6 +15,7 @@
 //!   unless another host has it open for writing.
 
 use super::Kernel;
+use super::disks::temporary_name;
 use super::host::Death;
 use crate::simulation::run::{Fault, HostId, Millis, WrittenFile};
 use std::path::Path;
@@ -25,12 +26,17 @@ impl Kernel {
         let Some(writer) = self.current else { return };
         self.written.insert((path.to_owned(), writer));
 
-        let Some(owner) = self.disks.owner_of(path).filter(|owner| *owner != writer) else { return };
-        if self.hosts[writer].is_client() {
-            self.disks.spared.insert(path.to_owned());
-        } else {
-            self.hosts[owner].sharers.insert(writer);
+        match self.server_with(path) {
+            None => self.on_disks(|disks| disks.record_writer(path, writer)),
+            Some(owner) if owner == writer => {}
+            Some(_) if self.hosts[writer].is_client() => drop(self.disks.spared.insert(path.to_owned())),
+            Some(owner) => drop(self.hosts[owner].sharers.insert(writer)),
         }
+    }
+
+    /// The server whose folder contains a located path.
+    fn server_with(&self, path: &Path) -> Option<HostId> {
+        self.disks.owner_of(path).filter(|owner| !self.hosts[*owner].is_client())
     }
 
     /// Dooms the other servers that have written to the folder of `owner`, which loses power.
@@ -51,6 +57,7 @@ impl Kernel {
         }
         for (path, writer) in std::mem::take(&mut self.written) {
             let owner = self.disks.owner_of(&path).map(|owner| &self.hosts[owner]);
+            let machine = &self.hosts[self.server_with(&path).unwrap_or(writer)];
             let writer = &self.hosts[writer];
             let place = match owner {
                 Some(owner) => {
@@ -60,18 +67,10 @@ impl Kernel {
                         owner.name
                     )
                 }
-                None => {
-                    // tempfile draws other names in each run.
-                    let name = path.file_name().unwrap_or_default().to_string_lossy();
-                    format!(
-                        "{} in a temporary folder",
-                        if name.starts_with(".tmp") { ".tmp…" } else { &name }
-                    )
-                }
+                None => temporary_name(&path),
             };
 
-            let server = owner.filter(|owner| !owner.is_client() && !writer.is_client());
-            let exposed_to = server.map(|server| server.name.clone());
+            let exposed_to = (!writer.is_client()).then(|| machine.name.clone());
             self.journal.run.written_files.insert(WrittenFile {
                 writer: writer.name.clone(),
                 place,

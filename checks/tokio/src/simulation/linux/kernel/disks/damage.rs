@@ -1,6 +1,6 @@
 //! Says in words what a power cut does to each file.
 
-use super::{Disks, Inode, Survivor};
+use super::{Disks, Inode, Survivor, temporary_name};
 use crate::simulation::features::list;
 use crate::simulation::linux::kernel::sectors::Loss;
 use crate::simulation::run::plural;
@@ -8,7 +8,10 @@ use std::cmp::Ordering;
 
 impl Disks {
     fn name(&self, file: &Survivor) -> String {
-        self.name_of(&file.path).unwrap_or_default()
+        match self.owner_of(&file.path) {
+            Some(_) => self.name_of(&file.path).unwrap_or_default(),
+            None => temporary_name(&file.path),
+        }
     }
 
     /// The differences between the names `before` and `after` a power cut.

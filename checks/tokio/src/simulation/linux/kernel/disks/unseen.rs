@@ -58,7 +58,7 @@ impl Disks {
         Ok(())
     }
 
-    fn sync_entry(&mut self, parent: &Path, entry: &Path) -> io::Result<()> {
+    pub(super) fn sync_entry(&mut self, parent: &Path, entry: &Path) -> io::Result<()> {
         let name = entry.file_name().unwrap_or_default();
         if entry.is_file() || entry.is_dir() {
             let inode = self.track(entry)?.0;
