@@ -69,7 +69,7 @@ fn a_timed_run_does_not_order_separate_streams() {
     let run = |seed| timed.run(&Plan::new(seed, ms(600)));
     let notices: BTreeSet<_> = (0..12).map(|seed| run(seed).failures.remove(0).reason).collect();
     assert_eq!(Vec::from_iter(notices), ["served", "stuck"]);
-    assert!(run(0).to_string().contains("not tried: split reads"));
+    assert!(timed.run(&Plan::new(0, ms(500))).to_string().contains("not tried: split reads"));
 }
 
 #[test]
@@ -88,7 +88,7 @@ fn a_result_says_if_no_tick_woke_a_task() {
     }
 
     let after_ticks = |ticks| caveats(scope(1, Script::new(|io| Box::pin(main(io)))).timer(Tick, ticks));
-    assert!(after_ticks(3).starts_with("note: no tick woke a task"));
+    assert!(after_ticks(3).starts_with("not tried: timeouts (no tick woke a task"));
     assert_eq!(after_ticks(6), "");
 }
 

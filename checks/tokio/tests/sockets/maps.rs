@@ -60,17 +60,21 @@ fn disks(faults: fn(Simulation) -> Simulation, work: fn(&Path)) -> Vec<String> {
         File::options().write(true).open(&path).unwrap().set_len(2 * PAGE as u64).unwrap();
 
         let is_done = Rc::new(Cell::new(None));
-        sim.blocking_host("db", move || match is_done.replace(Some(false)) {
-            None => {
-                work(&path);
-                is_done.set(Some(true));
-                std::thread::park();
+        sim.blocking_host("db", move || {
+            match is_done.replace(Some(false)) {
+                None => {
+                    work(&path);
+                    is_done.set(Some(true));
+                }
+                Some(true) => {
+                    let bytes = fs::read(&path).unwrap();
+                    seen.add(String::from_iter(
+                        [0, 512, PAGE].map(|offset| char::from(bytes[offset].max(b'0'))),
+                    ));
+                }
+                Some(false) => {}
             }
-            Some(true) => {
-                let bytes = fs::read(&path).unwrap();
-                seen.add(String::from_iter([0, 512, PAGE].map(|offset| char::from(bytes[offset].max(b'0')))));
-            }
-            Some(false) => {}
+            std::thread::park();
         });
         sim.client("app", pause(2 * SECOND));
     })

@@ -71,7 +71,7 @@ fn the_variable_replaces_the_first_seed_unless_a_check_looks_for_a_known_failure
         assert_eq!(line(&set, name), line(&unset, "from 5"), "{name}");
     }
 
-    assert!(line(&set, "failure").contains("QUORATE_SEED=100 repeats"), "{set}");
+    assert!(line(&set, "failure").contains("reproduce: QUORATE_SEED=100"), "{set}");
     assert_eq!(line(&unset, "failure"), line(&output_with(Some("5")), "failure"));
 
     let last = output_with(Some(&u64::MAX.to_string()));

@@ -50,9 +50,11 @@ fn a_crash_stops_the_check_unless_shared_statics_are_waived() {
 fn so_does_a_crash_that_a_client_or_a_disk_error_causes_but_no_mere_exit() {
     let simulation = |on_error: fn(), deed: fn()| {
         let simulation = simulation_of(move |sim| {
+            let mut starts = 0;
             sim.blocking_host("db", move || {
+                starts += 1;
                 fs::write(folder("db").join("log"), "x").unwrap_or_else(|_| on_error());
-                thread::sleep(SECOND);
+                thread::sleep(if starts < 3 { SECOND } else { 3_600 * SECOND });
                 std::process::exit(1);
             });
             sim.blocking_client("app", move || {

@@ -77,7 +77,7 @@ impl Line {
             _ if taken < self.last => false,
             Stated::AtEnd => self.is_premise(&taken) && never_from(taken),
             Stated::Sometimes => false,
-            Stated::Eventually => self.is_premise(&0) && never_from(0),
+            Stated::Eventually => never_from(0),
             Stated::LeadsTo => premises().any(never_from),
             Stated::AlwaysEventually | Stated::EventuallyAlways => {
                 premises().next().is_some() && never_from(taken)
@@ -126,7 +126,7 @@ impl Spec for Line {
             Stated::EveryStep => claims.always_step(CLAIM, "", |line, _, _, after| line.is_goal(after)),
             Stated::AtEnd => claims.at_end(CLAIM, "", Line::is_goal).when(Line::is_premise),
             Stated::Sometimes => claims.sometimes(CLAIM, "", Line::is_goal),
-            Stated::Eventually => claims.eventually(CLAIM, "", Line::is_goal).when(Line::is_premise),
+            Stated::Eventually => claims.eventually(CLAIM, "", Line::is_goal),
             Stated::LeadsTo => claims.leads_to(CLAIM, "", Line::is_premise, Line::is_goal),
             Stated::AlwaysEventually => {
                 claims.always_eventually(CLAIM, "", Line::is_goal).when(Line::is_premise)
@@ -262,7 +262,9 @@ fn log(line: Line, taken: u8) -> Said {
     let lines = (1..=taken).map(|count| format!("{{\"action\": \"Count\", \"state\": {count}}}\n"));
     std::fs::write(&file, String::from_iter(lines)).unwrap();
 
-    match Validator::new(line).validate([&file]).unwrap().verdict {
+    // A model whose first state breaks a claim is refused.
+    let Ok(validation) = Validator::new(line).validate([&file]) else { return Said::Violated };
+    match validation.verdict {
         LogVerdict::Accepted => Said::Passes,
         LogVerdict::Rejected(_) => Said::Violated,
         _ => Said::Undecided,

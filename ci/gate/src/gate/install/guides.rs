@@ -145,6 +145,10 @@ impl Guide {
         let tree = job.run(&format!("{cargo} tree --prefix none"))?;
         ensure!(tree.contains(&format!("#{commit:.8}")), "expected a dependency on the commit {commit:.8}");
 
+        // With a later version, a deadlock under loom aborts the test program.
+        let mut generators = tree.lines().filter(|line| line.starts_with("generator v"));
+        ensure!(generators.all(|line| line.starts_with("generator v0.8.13")), "expected generator 0.8.13");
+
         if let Some(tokio) = tree.lines().find(|line| line.starts_with("tokio v")) {
             job.notes.push(format!("with {tokio}"));
         }
