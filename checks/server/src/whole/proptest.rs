@@ -286,7 +286,7 @@ fn factor(world: &State, event: &Event<Party>) -> usize {
 pub(crate) fn register(registry: &mut Registry) {
     let checks = [
         (Subject::Sessions, "lock-sessions", "locks, sessions and watches", 36),
-        (Subject::Catalog, "node-catalog", "keys, sessions, checks and blocking queries", 16),
+        (Subject::Catalog, "node-catalog", "keys, sessions, checks and blocking queries", 22),
         (
             Subject::Members,
             "node-members",

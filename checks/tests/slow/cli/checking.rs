@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 fn a_passing_check_exits_0_and_writes_json_results() {
     let (folder, ran) = Folder::calibrated();
     assert!(ran.stdout.contains("refuted as expected in 15 steps"), "{}", ran.stdout);
-    assert!(ran.stdout.contains("296,448 states  depth 23"), "{}", ran.stdout);
+    assert!(ran.stdout.contains("managers 7; 296,448 states"), "{}", ran.stdout);
     assert!(ran.stdout.contains("Everything came out as expected."), "{}", ran.stdout);
     assert_eq!(ran.stderr, "", "progress must not be written to a pipe");
 
@@ -90,9 +90,9 @@ fn the_property_flag_selects_one_property() {
 #[test]
 fn audit_accepts_a_correct_hash_and_detects_a_broken_one() {
     let folder = Folder::new();
-    let ran = folder.run(&["check", "calibration", "--audit", "--property", "8T-1"]).exits(0);
+    let ran = folder.run(&["check", "calibration", "--audit", "--property", "8T-1", "-v"]).exits(0);
     assert!(ran.stdout.contains("reached in 7 steps"), "{}", ran.stdout);
-    let ran = folder.run(&["check", "calibration", "--audit", "--property", "hash"]).exits(0);
+    let ran = folder.run(&["check", "calibration", "--audit", "--property", "hash", "-v"]).exits(0);
     assert!(ran.stdout.contains("eight-timers-actor-model audit"), "{}", ran.stdout);
     assert!(ran.stdout.contains("247 states with the hash of a different state"), "{}", ran.stdout);
 }

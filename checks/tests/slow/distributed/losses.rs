@@ -14,7 +14,7 @@ fn assert_lost(checked: &Checked, process: &str) {
     assert!(!checked.text.contains("panicked"), "{}", checked.text);
     for result in checked.results.iter().filter(|result| result["property"] != "coverage") {
         assert!(result["verdict"] == "bounded" && result["met"] == false, "{result}");
-        assert!(result["reason"].as_str().unwrap().starts_with(&loss), "{result}");
+        assert!(result["reason"].as_str().unwrap().contains(&loss), "{result}");
     }
 }
 

@@ -35,15 +35,14 @@ fn random_runs_fail_if_a_protocol_feature_is_never_exercised() {
     let check = random(scopes::wild(), "short", "", SeededRuns { seeds: 0..3, steps: 40 });
     let result = run(&check, &silent()).remove(0);
     assert!(matches!(result.judgement, Judgement::Unmet(_)), "{:?}", result.judgement);
-    let sentence = result.sentence.expect("expected the result to explain the failure");
-    assert!(sentence.contains("snapshot installed (PX-R6)"), "{sentence}");
+    assert!(result.gaps.iter().any(|gap| gap.name() == "snapshot installed (PX-R6)"), "{:?}", result.gaps);
 }
 
 #[test]
 fn a_planted_defect_does_not_count_as_caught_if_it_violates_the_wrong_property() {
     let result = run(&caught(Defect::AtProposalOnly, "other", "PX-S1"), &silent()).remove(0);
     assert!(matches!(result.judgement, Judgement::Unmet(_)), "{:?}", result.judgement);
-    assert!(result.sentence.is_some_and(|sentence| sentence.contains("and not PX-S1")));
+    assert!(result.conclusion == Conclusion::Violated && result.property != "PX-S1", "{result:?}");
 }
 
 #[test]

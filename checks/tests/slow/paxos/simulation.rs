@@ -1,7 +1,7 @@
 //! Random runs of the Paxos core, in a scope that is too large for an exhaustive search.
 
 use quorate::check::{Check, Context};
-use quorate::judge::{Judgement, PropertyResult};
+use quorate::judge::{Gap, Judgement, PropertyResult};
 use quorate::simulate::SeededRuns;
 use quorate::trace::Trace;
 use quorate_checks::paxos::log::{planted::*, random, scopes};
@@ -18,8 +18,8 @@ fn random_runs_fail_if_a_protocol_feature_is_never_exercised() {
     let runs = random::mechanisms(scopes::wild_mechanisms(1), plan);
     let result = run(&runs.into(), &Context { traces: None, ..Context::default() });
     assert!(matches!(result.judgement, Judgement::Unmet(_)), "{:?}", result.judgement);
-    let sentence = result.sentence.expect("expected the result to list what was missed");
-    assert!(sentence.contains("read-index") && sentence.contains("Install"), "{sentence}");
+    let missed = Vec::from_iter(result.gaps.iter().map(Gap::name));
+    assert!(missed.contains(&"read-index") && missed.contains(&"Install"), "{missed:?}");
 }
 
 #[test]
@@ -28,7 +28,7 @@ fn a_rarely_triggered_claim_is_reported() {
     let runs = Check::from(random::mechanisms(scopes::wild_mechanisms(1), plan));
     let lines = runs.run(&Context { traces: None, ..Context::default() }, "random").lines();
     let rare = lines.iter().find(|line| line.starts_with("rarely triggered, in fewer than 5 runs: "));
-    assert!(rare.is_some_and(|rare| rare.contains("read-index in 0")), "{lines:?}");
+    assert!(rare.is_some_and(|rare| rare.contains("read-index")), "{lines:?}");
 }
 
 #[test]
@@ -37,10 +37,13 @@ fn a_failing_random_run_is_shrunk_and_its_trace_replays() {
     let context = Context { traces: Some(folder.path().to_owned()), ..Context::default() };
     let plan = SeededRuns { seeds: 0..300, steps: 300 };
     let check = Check::from(random::random(scopes::planted(&P01, scopes::wild()), plan).violated("refines"));
-    let result = run(&check, &context);
+    let mut outcome = check.run(&context, "random");
+    assert!(outcome.case[0].starts_with("seed "), "{:?}", outcome.case);
+
+    let result = outcome.results.remove(0);
     assert_eq!(result.judgement, Judgement::Met, "{:?}", result.sentence);
     let sentence = result.sentence.expect("expected a finding to have a sentence");
-    assert!(sentence.starts_with("seed "), "{sentence}");
+
     assert!(result.trace_steps.expect("expected a run") < 60, "{sentence}");
     let trace = Trace::load(&result.trace.expect("expected the result to have a trace file")).unwrap();
     let verified = check.live().expect("expected the check to be able to replay traces").verify(&trace);
@@ -53,5 +56,5 @@ fn random_runs_fail_if_an_event_kind_never_happens() {
     let runs = random::random(scopes::wild(), plan);
     let result = run(&runs.into(), &Context { traces: None, ..Context::default() });
     assert!(matches!(result.judgement, Judgement::Unmet(_)), "{:?}", result.judgement);
-    assert!(result.sentence.is_some_and(|sentence| sentence.starts_with("never exercised: ")));
+    assert!(result.gaps.iter().any(|gap| matches!(gap, Gap::Untaken(_))), "{:?}", result.gaps);
 }

@@ -189,7 +189,7 @@ pub(super) fn nesting(workspace: &Workspace, findings: &mut Findings) -> Result<
 }
 
 /// Checks that each package uses all its dependencies, in code or in doc examples. `ci/features` is exempt,
-/// because it exists only to list dependencies.
+/// because it exists only to list dependencies. So is a dependency for no target, which only limits a version.
 pub(super) fn unused_dependencies(workspace: &Workspace, findings: &mut Findings) -> Result<()> {
     let crates = workspace.crates();
     for package in workspace
@@ -207,6 +207,10 @@ pub(super) fn unused_dependencies(workspace: &Workspace, findings: &mut Findings
             texts.extend(workspace.files.iter().filter(|(path, _)| is_example(path)).map(|(_, text)| text));
         }
         for dependency in &package.dependencies {
+            if dependency.target.as_ref().is_some_and(|target| target.to_string() == "cfg(any())") {
+                continue;
+            }
+
             let name = dependency.rename.as_ref().unwrap_or(&dependency.name).replace('-', "_");
             let in_code = files.iter().any(|(_, source)| source.identifiers.contains_key(&name));
             if !in_code && !texts.iter().any(|text| text.contains(&format!("{name}::"))) {

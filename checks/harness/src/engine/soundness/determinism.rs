@@ -309,8 +309,12 @@ impl Initial {
         self.count += 1;
     }
 
-    /// Lists the initial states again, and compares them with the recorded ones.
+    /// Lists the initial states again, and compares them with the recorded ones. A worker of a split search records none.
     pub(crate) fn verify<M: Model, K: Keep<M>>(&self, model: &M, keep: &K) -> Option<Impurity<M>> {
+        if self.count == 0 {
+            return None;
+        }
+
         let list_again = AssertUnwindSafe(|| {
             let mut again = Initial::default();
             for state in model.init_states().into_iter().filter(|state| model.within_boundary(state)) {

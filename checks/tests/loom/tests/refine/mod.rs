@@ -24,6 +24,7 @@ fn explore<S: Specification, R: Ord + Send + 'static>(
 ) -> BTreeSet<R> {
     let preemptions = preemptions + usize::from(quorate::test::tier() > quorate::spec::Tier::Quick);
     let oracle = Oracle::new(model).listed_as(identity.bound("preemptions", preemptions)).sharing_caveats();
+    let oracle = oracle.waive("goals", "each test asserts the results of its own races");
     let results = Arc::new(Mutex::new(BTreeSet::new()));
     let collected = Arc::clone(&results);
 

@@ -127,8 +127,7 @@ pub(super) fn end_program(why: &str) -> ! {
 fn seconds_on(clock: i32) -> f64 {
     let mut time = libc::timespec { tv_sec: 0, tv_nsec: 0 };
     // SAFETY: `time` is writable. The function `clock_gettime` would return virtual time.
-    let mut read = || unsafe { libc::syscall(libc::SYS_clock_gettime, clock, &raw mut time) };
-    super::current::unsimulated(|_| read()).unwrap_or_else(read);
+    unsafe { libc::syscall(libc::SYS_clock_gettime, clock, &raw mut time) };
     time.tv_sec as f64 + time.tv_nsec as f64 / 1e9
 }
 

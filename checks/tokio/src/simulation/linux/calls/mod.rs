@@ -1,7 +1,6 @@
 //! The thin, unsafe layer between the C library's interface and the simulated kernel.
 //!
-//! `table` lists the functions that `intercept_io!` defines, and `raw` leads calls by number to them.
-//! `sockets`, `files`, `locks`, `metadata`, `threads`
+//! `table` lists the functions that `intercept_io!` defines. `sockets`, `files`, `locks`, `metadata`, `threads`
 //! and `process` convert their arguments, `c_locks` follows the mutexes of C code, and `startup` precedes `main`.
 //! Every `unsafe fn` here requires what the C function requires of the same arguments.
 
@@ -12,7 +11,7 @@ mod files;
 mod locks;
 mod metadata;
 mod process;
-mod raw;
+
 mod sockets;
 pub mod startup;
 pub mod table;

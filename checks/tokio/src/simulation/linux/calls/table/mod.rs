@@ -4,12 +4,13 @@
 //! library's. Variadic functions are declared with their largest list of arguments, which the calling conventions
 //! of x86-64 and AArch64 Linux pass alike. `through` names a path that the function looks up.
 
+mod raw;
+
 use super::files::{self, at, here, is_writing_mode, may_change};
 use super::process::{self, NO_PROCESS};
 use super::sockets::{self, gather, load_optional, one, receive, store};
 use super::{
-    Reply, c_locks, done, from_c, locks, metadata, or_pretend, original, raw, simulate, slice, threads,
-    unmodelled,
+    Reply, c_locks, done, from_c, locks, metadata, or_pretend, original, simulate, slice, threads, unmodelled,
 };
 use crate::simulation::features::has_fresh_statics;
 use crate::simulation::linux::current::{is_simulated, unsimulated, wake_supervisor};

@@ -1,7 +1,5 @@
 //! Calls by number, through `syscall`, which would bypass the functions of the table.
 
-use super::table;
-
 /// The numbers that the table's `syscall` handles itself. Allocators need many others.
 pub(super) const WITHOUT_FUNCTION: [i64; 8] = [
     libc::SYS_statx,
@@ -16,7 +14,7 @@ pub(super) const WITHOUT_FUNCTION: [i64; 8] = [
 
 macro_rules! call {
     ($function:ident $(, $argument:expr)*) => {
-        table::$function($($argument as _),*) as i64
+        super::$function($($argument as _),*) as i64
     };
 }
 
@@ -29,7 +27,12 @@ pub(super) unsafe fn forward(number: i64, [a, b, c, d, e, f]: [usize; 6]) -> Opt
     Some(unsafe {
         match number {
             libc::SYS_getrandom => getrandom(a as _, b, c as _) as i64,
-            libc::SYS_clock_gettime => clock_gettime(a as _, b as _).into(),
+            // The simulation reads the real processor time in this way.
+            libc::SYS_clock_gettime
+                if [libc::CLOCK_REALTIME, libc::CLOCK_MONOTONIC].contains(&(a as i32)) =>
+            {
+                clock_gettime(a as _, b as _).into()
+            }
             libc::SYS_nanosleep => call!(nanosleep, a, b),
             libc::SYS_clock_nanosleep => call!(clock_nanosleep, a, b, c, d),
             libc::SYS_sched_yield => call!(sched_yield),
