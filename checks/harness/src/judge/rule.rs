@@ -5,7 +5,7 @@ use super::identity::Identity;
 use super::outcome::Outcome;
 use super::result::{Conclusion, Expect, Judgement, PropertyResult};
 use super::table::{Ability, ClaimKind, Method};
-use super::terms::{Excuse, Terms};
+use super::terms::{Excuse, TIMER, Terms};
 use crate::user_code::guard::culprit;
 use crate::verdict::Limit;
 use quorate_spec::words::plural;
@@ -161,10 +161,17 @@ impl Ruling<'_> {
         let has_stopped = matches!(extent, Extent::Cut { limit: Limit::Stopped | Limit::Panic, .. });
 
         let is_cut = self.cut().is_some_and(|limit| !matches!(limit, Limit::Deviations(_)));
+        let names_timers = remarks
+            .demands
+            .iter()
+            .any(|demand| matches!(demand.gap, Gap::Unfired(_)) && demand.need == Need::Required);
+
         let mut unmet = Vec::new();
         for demand in remarks.demands.iter().filter(|demand| demand.count == 0) {
             match &demand.gap {
                 Gap::Unsupported { property, why } => self.rule_on_unsupported(demand, property, why),
+                // Each timer then has a gap of its own.
+                Gap::Untaken(Kind(TIMER)) if names_timers && !is_cut => {}
                 gap if has_stopped && gap.may_close() => {}
                 // A search that is cut answers only for the kinds of step, which come early.
                 gap if is_cut && gap.may_close() && !matches!(gap, Gap::Untaken(_)) => {}

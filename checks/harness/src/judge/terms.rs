@@ -8,7 +8,7 @@ use quorate_spec::{Demand, Gap, Need, Tier};
 use std::collections::BTreeMap;
 
 /// The kind of step in which a timer fires. Its waiver covers every timer.
-const TIMER: &str = "timer";
+pub(super) const TIMER: &str = "timer";
 
 /// What the author of a check has said about it.
 #[derive(Clone)]

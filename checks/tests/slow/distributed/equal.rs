@@ -36,9 +36,12 @@ fn each_state_is_examined_once_and_the_work_is_even() {
 fn refinement_and_reductions_take_account_of_steps_in_a_worker() {
     let alone = check("worlds");
     let split = compare(&alone, "worlds", 3, 2);
-    for words in
-        ["1 of 1 action hit", "declared dead but has an effect", "have no budget", "no run sends: Cheer"]
-    {
+    for words in [
+        "1 of 1 action hit",
+        "declared dead but has an effect",
+        "`no_other_timers` disables it",
+        "no run sends: Cheer",
+    ] {
         alone.assert(0, words);
         assert_eq!(split.text.matches(words).count(), alone.text.matches(words).count(), "{}", split.text);
     }

@@ -28,7 +28,7 @@ fn a_rarely_triggered_claim_is_reported() {
     let runs = Check::from(random::mechanisms(scopes::wild_mechanisms(1), plan));
     let lines = runs.run(&Context { traces: None, ..Context::default() }, "random").lines();
     let rare = lines.iter().find(|line| line.starts_with("rarely triggered, in fewer than 5 runs: "));
-    assert!(rare.is_some_and(|rare| rare.contains("read-index")), "{lines:?}");
+    assert!(rare.is_some_and(|rare| rare.contains("refines")), "{lines:?}");
 }
 
 #[test]

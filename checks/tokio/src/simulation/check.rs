@@ -160,9 +160,8 @@ impl Checker {
 
     fn add_bounds_and_gaps(&self, counts: &Counts, context: &Context, remarks: &mut Remarks) {
         let settings = &self.subject.settings;
-        remarks.bounds.push(Bound::Untried(settings.untried()));
-        remarks.bounds.extend(counts.effects.untried(settings).into_iter().map(Bound::Untried));
-        remarks.bounds.extend(counts.features.untried().into_iter().map(Bound::Untried));
+        let untried = [vec![settings.untried()], counts.effects.untried(settings), counts.features.untried()];
+        remarks.bounds.push(Bound::Untried(untried.concat().join("; ")));
 
         let mut gaps = Vec::from_iter(counts.effects.unreached_servers());
         // A replay asks only whether one defect remains.
