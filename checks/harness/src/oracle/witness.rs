@@ -21,9 +21,9 @@ type Contradiction<State> = Box<dyn Fn(&State) -> Option<String> + Send + Sync>;
 ///
 #[doc = include_str!("../../snippets/seats_model.rs")]
 ///
-/// let run = Oracle::new(Seats { capacity: 5 }).start();
-/// // A call has sold two seats, and has returned that three are left.
-/// run.call("buyer").returned_as([Witness::<Seats>::new(Action::Sell(2)).returning(3, |sold| 5 - sold)]);
+/// let run = Oracle::new(Seats { capacity: 2 }).start();
+/// // A call has sold two seats, and has returned that none is left.
+/// run.call("buyer").returned_as([Witness::<Seats>::new(Action::Sell(2)).returning(0, |sold| 2 - sold)]);
 /// run.finish();
 /// ```
 #[must_use]

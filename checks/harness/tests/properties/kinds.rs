@@ -332,7 +332,7 @@ fn each_timer_with_a_budget_must_fire() {
     assert!(run(search(armed())).is_pass() && run(sampling(armed())).is_pass());
 
     // One waiver is enough, even if no timer fires at all.
-    let idle = || World::of::<Server>(1).requests([()]).timer(Timer::Unused, 1);
+    let idle = || scope().timer(Timer::Unused, 1);
     assert_eq!(run(search(idle())).gaps().count(), 1);
     assert!(run(search(idle()).waive("Unused", "only a follower sets it")).is_pass());
 }
