@@ -485,9 +485,13 @@ fn compare(result: &PropertyResult, terms: &Terms) -> Judgement {
         }
         (Expect::Violated { .. }, Conclusion::Violated)
             if let Some(cause) = &terms.cause
-                && !result.sentence.as_ref().is_some_and(|sentence| sentence.contains(cause)) =>
+                && let found = result.sentence.as_deref().unwrap_or_default()
+                && !found.contains(cause) =>
         {
-            format!("expected a failure with {cause:?}, found another")
+            format!(
+                "expected a failure with {cause:?}, found another: {}",
+                found.lines().next().unwrap_or_default()
+            )
         }
         (Expect::Violated { steps: expected }, Conclusion::Violated)
         | (Expect::Reachable { steps: expected }, Conclusion::Reached) => {

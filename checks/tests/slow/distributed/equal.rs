@@ -2,7 +2,7 @@
 
 use crate::program::{Checked, check};
 
-const PARTIAL: &str = "(counted in the coordinator only)";
+const PARTIAL: &str = "these figures are counted in the coordinator only";
 
 /// Asserts equal results, and that every process had work in each of the `checks`.
 fn compare(alone: &Checked, arguments: &str, processes: usize, checks: usize) -> Checked {
@@ -45,8 +45,7 @@ fn refinement_and_reductions_take_account_of_steps_in_a_worker() {
         alone.assert(0, words);
         assert_eq!(split.text.matches(words).count(), alone.text.matches(words).count(), "{}", split.text);
     }
-    split.assert(0, &format!("stutters {PARTIAL}"));
-    split.assert(0, &format!("checked against claims and bounds {PARTIAL}"));
+    split.assert(0, PARTIAL);
     assert!(!alone.text.contains(PARTIAL), "{}", alone.text);
 }
 

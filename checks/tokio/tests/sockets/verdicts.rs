@@ -54,6 +54,12 @@ fn only_the_expected_result_is_green() {
 }
 
 #[test]
+fn another_failure_than_the_expected_one_is_named() {
+    let outcome = outcome(stale(false).fails_with("another message"));
+    assert!(outcome.results[0].judgement.reason().unwrap().contains("an old answer"), "{outcome:?}");
+}
+
+#[test]
 fn a_panic_counts_wherever_it_happens() {
     let setups: [fn(&mut Setup); 4] = [
         |_| panic!("planted"),

@@ -80,7 +80,7 @@ fn append_to_walcraft(path: &Path) {
 
 #[test]
 fn walcraft_never_opens_after_a_kill_while_it_rewrites_its_metadata() {
-    simulation(append_to_walcraft, append_to_walcraft)
+    simulation(|_| {}, append_to_walcraft)
         .kills(1)
         .fails_with("Failed to deserialize metadata")
         .check();
