@@ -91,3 +91,40 @@ fn merged_copies_leave_no_claim_open_if_the_code_limits_its_retries() {
         assert!(report.is_green(), "{report:?}");
     }
 }
+
+/// Passes each request on to node 1, which answers node 0 in vain.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+struct Relay(NodeId);
+
+impl Machine for Relay {
+    type Config = ();
+    type Message = ();
+    type Write = ();
+    type Durable = ();
+    type Request = ();
+    type Response = ();
+    type Notice = ();
+    type TimerKind = ();
+
+    fn recover((): &(), id: NodeId, (): &()) -> Self {
+        Relay(id)
+    }
+
+    fn persist((): &mut (), (): &()) {}
+
+    fn handle(&mut self, input: Input<Self>, effects: &mut Effects<Self>) {
+        match (input, self.0) {
+            (Input::Request { .. }, NodeId(0)) => effects.send(NodeId(1), ()),
+            (Input::Message { .. }, NodeId(1)) => effects.send(NodeId(0), ()),
+            _ => {}
+        }
+    }
+}
+
+#[test]
+fn messages_that_are_dead_at_once_leave_no_gap() {
+    for reduced in [false, true] {
+        let report = search(&Scope { reduced, ..World::of::<Relay>(2).requests([()]) }, &Options::single());
+        assert!(report.is_green(), "{:?}", report.failures());
+    }
+}

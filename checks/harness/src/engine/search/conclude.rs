@@ -13,7 +13,9 @@
 //! * `cycles` is the graph that was recorded for liveness claims, and a *lasso* is a counterexample in it.
 
 use super::control::Control;
-use super::omitted_steps::{count_omitted_delays, omits_steps, restore};
+use super::omitted_steps::{
+    count_deliveries, count_omitted_delays, may_lack_deliveries, omits_steps, restore,
+};
 use super::replay::{shows, unrecorded, without_interning, without_merging, without_reduction};
 use super::resources::{self, Began};
 use super::watchdog::Watchdog;
@@ -142,6 +144,9 @@ where
         if !matches!(unmerged.ended, Ended::Bounded { .. }) {
             report = unmerged;
         }
+    } else if may_lack_deliveries(&report) {
+        let _unreduced = Unreduced::request();
+        count_deliveries(&settle(&unmerged_options(options, 0)), &mut report);
     }
     Report { cpu_seconds, wall_seconds, ..report }
 }

@@ -49,6 +49,23 @@ pub(super) fn count_omitted_delays(remarks: &Remarks, coverage: &mut [(Kind, u64
     }
 }
 
+const DELIVER: Kind = Kind("deliver");
+
+/// Whether a search has delivered nothing, perhaps only because each message was dead as soon as it was sent.
+pub(super) fn may_lack_deliveries<M: Model>(report: &Report<M>) -> bool {
+    report.ended.is_complete()
+        && report.remarks.reductions.contains(&Reduction::DeadMessages)
+        && report.unhit().contains(&DELIVER)
+}
+
+/// Counts the deliveries of a search that has kept its dead messages.
+pub(super) fn count_deliveries<M: Model>(unreduced: &Report<M>, report: &mut Report<M>) {
+    let taken = unreduced.coverage.iter().find(|(kind, _)| *kind == DELIVER).map_or(0, |(_, count)| *count);
+    for (_, count) in report.coverage.iter_mut().filter(|(kind, _)| *kind == DELIVER) {
+        *count = taken;
+    }
+}
+
 /// Completes `report`, or replaces it by one of `unreduced`.
 pub(super) fn restore<M: Model<State: Clone, Action: Clone>>(
     model: &M,

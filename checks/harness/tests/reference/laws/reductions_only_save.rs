@@ -161,6 +161,8 @@ struct Found {
     is_complete: bool,
     is_cut: bool,
     is_unsound: bool,
+    /// Whether two states of the search itself differ, and have one hash.
+    has_collision: bool,
     states: u64,
     /// The most steps from an initial state, of a state or of a reported run.
     steps: usize,
@@ -186,6 +188,7 @@ impl Found {
             is_complete: report.ended.is_complete(),
             is_cut: matches!(report.ended, Ended::Bounded { .. }),
             is_unsound: verdicts().any(|verdict| matches!(verdict, Verdict::Unsound { .. })),
+            has_collision: report.sample.alike.is_some(),
             states: report.unique_states,
             steps: runs.fold(report.depth.saturating_sub(1) as usize, usize::max),
             inputs: meter.inputs.load(Relaxed),
@@ -315,7 +318,8 @@ fn only_saves(input: &Input) -> Result<bool, TestCaseError> {
     // A search may object to an incomplete `Hash`, but only for states that some run reaches.
     let has_objected = reduced.is_unsound
         && input.quirks.unhashed.is_some()
-        && input.searched(Method::Interned).is_ok_and(|interned| interned.is_unsound);
+        && (reduced.has_collision
+            || input.searched(Method::Interned).is_ok_and(|interned| interned.is_unsound));
     let has_expired = reduced.is_cut && !matches!(input.limit, Limit::States(_) | Limit::Depth(_));
 
     keeps_the_verdicts(&reduced, &unreduced, has_objected || has_expired)?;

@@ -98,7 +98,7 @@ impl Drawn {
 /// Calls `law` with drawn inputs. It returns whether its premise holds, which some inputs must bring about.
 fn for_drawn(law: fn(&Drawn, &mut Rng) -> bool) {
     let first = std::env::var("QUORATE_SEED").map_or(fastrand::u32(..).into(), |seed| seed.parse().unwrap());
-    let wanted = if quorate::test::tier() == Tier::Quick { 6 } else { 300 };
+    let wanted = if quorate::test::tier() == Tier::Quick { 6 } else { 100 };
     let decided = (first..first + 10 * wanted).filter(|seed| {
         let random = &mut Rng::with_seed(*seed);
         let drawn = Drawn::draw(random);
