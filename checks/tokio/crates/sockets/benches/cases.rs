@@ -77,7 +77,7 @@ fn cpu_seconds() -> f64 {
 
 fn run(simulation: Simulation) -> (PropertyResult, Vec<String>) {
     let mut outcome = Check::from(simulation).run(&Context { traces: None, ..Context::default() }, "bench");
-    (outcome.results.remove(0), outcome.lines)
+    (outcome.results.remove(0), [outcome.statistics, outcome.case].concat())
 }
 
 fn speed() {
