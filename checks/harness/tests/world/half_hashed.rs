@@ -57,7 +57,7 @@ fn a_search_fails_if_a_machines_hash_omits_a_changed_field() {
     assert!(!failures.is_empty(), "the search silently skipped the open door");
 }
 
-/// Whether to open the door. `Hash` omits that.
+/// A flag that sets `is_open` in its receiver. `Hash` omits it.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, serde::Serialize, serde::Deserialize)]
 struct Knock(bool);
 

@@ -109,6 +109,9 @@ impl Checker {
                 let seed = seed.map(|seed| seed.to_string());
                 let about = CheckInfo { property: PROPERTY.to_owned(), seed, ..self.live.about() };
                 self.live.attach(&mut outcome, PROPERTY, &path, about, context, stem);
+            } else if let Some(sentence) = &mut outcome.results[0].sentence {
+                // This follows the rule, so that no label of a step passes for the text of `fails_with`.
+                *sentence += &self.last_steps(plan);
             }
         }
 
@@ -191,14 +194,14 @@ impl Checker {
         counts: &Counts,
         claim: &mut Tested,
     ) -> Option<verdict::Run<Runs>> {
-        let length = is_random.then(|| {
+        let untraced = is_random.then(|| {
             let _silence = quorate::logs::silence();
-            execute(&self.subject, plan, Detail::Verdict).length
+            execute(&self.subject, plan, Detail::Verdict)
         });
 
         let mut path = None;
-        if length.is_some_and(|length| plan.len() as u64 * length > MAX_TRACE_COST) {
-            claim.sentence = self.last_steps(plan);
+        if let Some(run) = untraced.filter(|run| plan.len() as u64 * run.length > MAX_TRACE_COST) {
+            claim.sentence = run.failure.as_ref().and_then(Failure::of_program).map(str::to_owned);
         } else {
             let traced = self.live.model().path(plan);
             claim.sentence = traced.last().failure().and_then(Failure::of_program).map(str::to_owned);
@@ -215,18 +218,16 @@ impl Checker {
         path
     }
 
-    /// The failure of a long run, with its last steps; `None` if it does not fail again.
-    fn last_steps(&self, plan: &[Choice]) -> Option<String> {
+    /// The end of a long run, to follow its failure.
+    fn last_steps(&self, plan: &[Choice]) -> String {
         let run = execute(&self.subject, plan, Detail::Labels { last_step: u64::MAX });
-        let message = run.failure.as_ref()?.of_program()?;
-
         let last = &run.steps[run.steps.len().saturating_sub(LISTED_STEPS)..];
         let labels = Vec::from_iter(last.iter().map(Step::text));
-        Some(format!(
-            "{message}\nthe run has {} steps, and too many deviations for a trace. It ends:\n  {}",
+        format!(
+            "\nthe run has {} steps, and too many deviations for a trace. It ends:\n  {}",
             run.length,
             labels.join("\n  ")
-        ))
+        )
     }
 }
 

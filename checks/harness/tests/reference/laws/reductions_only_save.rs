@@ -1,5 +1,6 @@
 //! The automatic reductions keep each verdict of an unreduced search that is not cut, obey each limit, and refuse no scope
-//! that passes without them.
+//! that passes without them. Only a `Hash` that omits a field may make a verdict unsound, and only if two searched
+//! states differ and have the same hash.
 //!
 //! The unreduced search drops, omits, merges, skips and interns nothing, and its machine has a complete `Hash`.
 

@@ -79,7 +79,10 @@ fn check(scope: &str, config: Config, policy: Policy) {
         Choose { changes: 1, threshold: config.panic_threshold as u8, ..Choose::new(policy, &[1, 1], 3) };
 
     let identity = Identity::new("balance", "loom", "picks").scope(scope, says);
-    let hosts = explore(identity, model, 3, move |run| race(run, config));
+    let hosts =
+        explore(identity, model, 3, Some("no request is cancelled, and no host recovers"), move |run| {
+            race(run, config)
+        });
     assert_eq!(hosts, [Host(0), Host(1)].into(), "expected a pick from each snapshot");
 }
 

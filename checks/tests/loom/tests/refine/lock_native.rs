@@ -65,20 +65,21 @@ fn two_threads_get_the_lock_in_turn_with_the_models_fencing_tokens() {
     let says = "two threads ask for a lock, give up if they must wait, and release it";
     let model = Native { capacity: 1, clients: 2, ..Native::new(6) };
 
-    let histories = explore(Identity::new("lock", "loom", "locks").scope("give-up", says), model, 1, |run| {
-        let open = Entry::Tree(Command::Open { timeout_ms: 1, password: [0; 16] });
-        let (handle, serving) = serve::<Service>(vec![open; 2]);
-        let contender =
-            |client| Contender { client, handle: handle.clone(), run: run.clone(), replies: Vec::new() };
-        let [first, second] = [Client(0), Client(1)].map(contender);
+    let histories =
+        explore(Identity::new("lock", "loom", "locks").scope("give-up", says), model, 1, None, |run| {
+            let open = Entry::Tree(Command::Open { timeout_ms: 1, password: [0; 16] });
+            let (handle, serving) = serve::<Service>(vec![open; 2]);
+            let contender =
+                |client| Contender { client, handle: handle.clone(), run: run.clone(), replies: Vec::new() };
+            let [first, second] = [Client(0), Client(1)].map(contender);
 
-        let other = loom::thread::spawn(move || second.try_lock());
-        let replies = [first.try_lock(), other.join().unwrap()];
+            let other = loom::thread::spawn(move || second.try_lock());
+            let replies = [first.try_lock(), other.join().unwrap()];
 
-        handle.close();
-        serving.join().unwrap();
-        replies
-    });
+            handle.close();
+            serving.join().unwrap();
+            replies
+        });
 
     let has = |replies: &[Reply]| histories.iter().flatten().any(|history| history == replies);
     let second_grant = Reply::Holds(Token(5));

@@ -20,11 +20,16 @@ fn explore<S: Specification, R: Ord + Send + 'static>(
     identity: Identity,
     model: S,
     preemptions: usize,
+    why_no_goal: Option<&'static str>,
     scenario: impl Fn(&OracleRun<S>) -> R + Send + Sync + 'static,
 ) -> BTreeSet<R> {
     let preemptions = preemptions + usize::from(quorate::test::tier() > quorate::spec::Tier::Quick);
-    let oracle = Oracle::new(model).listed_as(identity.bound("preemptions", preemptions)).sharing_caveats();
-    let oracle = oracle.waive("goals", "each test asserts the results of its own races");
+    let mut oracle =
+        Oracle::new(model).listed_as(identity.bound("preemptions", preemptions)).sharing_caveats();
+    if let Some(reason) = why_no_goal {
+        oracle = oracle.waive("goals", reason);
+    }
+
     let results = Arc::new(Mutex::new(BTreeSet::new()));
     let collected = Arc::clone(&results);
 

@@ -34,7 +34,9 @@ fn a_read_sees_every_answered_command_and_may_see_a_cancelled_one() {
 fn race(scope: &str, says: &str, next: fn(&Client) -> Option<Index>) -> BTreeSet<Option<Index>> {
     let model = Agreed { servers: 1, reads: 1, snapshots: false, ..Agreed::new() };
 
-    explore(Identity::new("paxos", "loom", "server").scope(scope, says), model, 2, move |run| {
+    let why_no_goal = (scope == "read").then_some("no command is retried");
+
+    explore(Identity::new("paxos", "loom", "server").scope(scope, says), model, 2, why_no_goal, move |run| {
         let (handle, serving) = serve::<Counter>(Vec::new());
         let [first, second] = [0, 1].map(|id| Client { id, handle: handle.clone(), run: run.clone() });
 

@@ -64,7 +64,10 @@ impl Disks {
         if path.is_file() || path.is_dir() {
             self.sync_tree(path)?;
         }
-        self.parent_of(path).map_or(Ok(()), |parent| self.sync_entry(parent, path))
+        if let Some(parent) = self.parent_of(path) {
+            self.sync_entry(parent, path)?;
+        }
+        Ok(())
     }
 
     /// The directory that has the name of `path`, unless that is a whole folder, or the directory is gone.
